@@ -149,6 +149,35 @@ TEST_CASE("a directory of each release opens with keys, history and leases") {
     check_directory(version);
 }
 
+TEST_CASE("a migration survives a power failure or a full disk at each flush") {
+  auto is_beyond_end = false;
+  for (uint64_t flushes = 0; !is_beyond_end; flushes += short_run() ? 4 : 1)
+    for (auto fills_disk : {false, true}) {
+      CAPTURE(flushes);
+      CAPTURE(fills_disk);
+      cluster servers{{.members = 1, .faulty_disks = true}};
+      unpack("0.3.0/store", servers.data_dir(1));
+      servers.start(1);
+      await("the flush", [&] {
+        if (servers.disk(1).syncs() >= flushes)
+          return true;
+        auto status = servers.status(1);
+        return status && status->at("machine_version").at("running") >= 4
+               && servers.client(1).post("/snapshot").status == 200;
+      });
+      is_beyond_end = servers.disk(1).syncs() < flushes;
+      if (fills_disk) {
+        servers.disk(1).set(DISK_FULL);
+        servers.client(1).post("/snapshot");
+      }
+      servers.lose_power(1, flushes);
+      servers.disk(1).set(DISK_WELL);
+      servers.start(1);
+      check_contents(servers);
+      check_lease(servers);
+    }
+}
+
 TEST_CASE("the backup and the archive of each release are restored") {
   for (std::string version : {"0.2.0", "0.3.0"}) {
     check_restored(test_file("released/" + version + "/store.backup"));

@@ -269,6 +269,39 @@ TEST_CASE("a member that has the only copy serves all but the damaged value") {
   CHECK(client.get("/kv").status == 200);
 }
 
+TEST_CASE("one damaged value makes a member check all others") {
+  cluster servers{
+    {.members = 1, .args = value_options({"--scrub-every", "0"})}};
+  store_two_values(servers);
+  servers.stop(1);
+  spoil_value(servers, 1, "precious");
+  spoil_value(servers, 1, "other");
+  servers.start(1);
+  await("both", [&] {
+    servers.client(1).get("/kv/a");
+    return mentions(servers.log_of(1), "the value of key 'b'");
+  });
+}
+
+TEST_CASE("a member with many damaged values fails every check of health") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  store_two_values(servers);
+  constexpr auto count = 300;
+  for (auto i = 0; i < count; ++i)
+    write_until_done(servers, fmt::format("k{}", i), "precious");
+  checkpoint_all(servers);
+  servers.stop(1);
+  spoil_value(servers, 1, "precious");
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "b").body == "other");
+  auto client = servers.client(1);
+  for (auto i = 0; i < count; ++i)
+    REQUIRE(client.get(fmt::format("/kv/k{}", i)).status == 503);
+  for (const auto* path : {"/health", "/readyz", "/readyz/data_corruption"})
+    CHECK_MESSAGE(client.get(path).status == 503, path);
+  CHECK(mentions(client.post("/v3/maintenance/alarm").body, "CORRUPT"));
+}
+
 TEST_CASE("a recovery takes each value from a directory that has it") {
   cluster servers{{.members = 5, .args = value_options()}};
   store_two_values(servers);
@@ -327,20 +360,77 @@ TEST_CASE("a directory that lacks a file of values counts as lost") {
 }
 
 TEST_CASE("a running member writes a removed file of values anew") {
-  cluster servers{{.members = 1, .args = value_options()}};
+  cluster servers{
+    {.members = 1, .faulty_disks = true, .args = value_options()}};
   store_two_values(servers);
-  auto checkpoints = [&] {
-    auto text = servers.client(1).get("/metrics").body;
-    auto at = text.find("\nraft_snapshots_total");
-    return text.substr(at, text.find('\n', at + 1) - at);
+  overwriter writer{4};
+  writer.write_bytes(servers, 16 << 20);
+  checkpoint_all(servers);
+  auto remove_files = [&] {
+    for (auto& x : value_files(servers, 1))
+      fs::remove(x);
   };
-  auto before = checkpoints();
+  SUBCASE("and says when it is done") {
+    remove_files();
+    await("the all-clear", [&] {
+      return mentions(servers.log_of(1), "all of its files of values again");
+    });
+    servers.kill(1);
+  }
+  SUBCASE("before it stops") {
+    remove_files();
+    CHECK(servers.stop(1, seconds(90)).code == 0);
+  }
+  SUBCASE("and is not healthy until then") {
+    auto client = servers.client(1);
+    servers.disk(1).set(DISK_FULL);
+    remove_files();
+    await("the finding", [&] {
+      return mentions(client.get("/explain").body, "values_removed");
+    });
+    CHECK(client.get("/health").status == 503);
+    servers.disk(1).set(DISK_WELL);
+    await("health", [&] { return client.get("/health").status == 200; });
+    servers.kill(1);
+  }
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "precious");
+  writer.check(servers, 1);
+}
+
+TEST_CASE("all values of a shortened file come from the other members") {
+  cluster servers{{.args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  servers.start(1);
+  read_until_answered(servers, 1, "a");
+  for (auto& x : value_files(servers, 1))
+    fs::resize_file(x, 0);
+  await(
+    "the all-clear",
+    [&] {
+      return mentions(servers.log_of(1), "all of its files of values again")
+             && mentions(servers.log_of(1), "the damaged values are repaired");
+    },
+    seconds(90));
+  servers.kill_all();
+  auto [status, text] = offline_command({"export", servers.data_dir(1)});
+  CHECK(status == 0);
+  CHECK(mentions(text, "precious"));
+  CHECK(mentions(text, "other"));
+}
+
+TEST_CASE("a member without a leader replaces a removed file, too") {
+  cluster servers{{.members = 2, .args = value_options()}};
+  store_two_values(servers);
+  servers.kill_all();
+  servers.start(1);
+  await("the checkpoint",
+        [&] { return mentions(servers.log_of(1), "has loaded snapshot"); });
   for (auto& x : value_files(servers, 1))
     fs::remove(x);
-  await("a checkpoint with the new file",
-        [&] { return checkpoints() != before; });
-  servers.kill(1);
-  servers.start(1);
+  CHECK(servers.stop(1, seconds(90)).code == 0);
+  servers.start_all();
   CHECK(read_until_answered(servers, 1, "a").body == "precious");
 }
 
@@ -392,6 +482,32 @@ TEST_CASE("a full disk during cleaning loses nothing, and ends by itself") {
     await("free space", [&] {
       return client.post("/v3/maintenance/defragment").status == 200;
     });
+  }
+}
+
+// As in a migration, it takes the values from its log, and has more than fit into its memory.
+TEST_CASE("a start that writes all values anew outlasts a full disk") {
+  cluster servers{
+    {.members = 1, .faulty_disks = true, .args = value_options()}};
+  servers.start(1);
+  overwriter writer{3};
+  writer.write_bytes(servers, 24 << 20);
+  for (auto restarts : {true, false}) {
+    servers.kill(1);
+    fs::remove_all(servers.data_dir(1) + "/machine-state");
+    auto before = servers.log_of(1).size();
+    servers.disk(1).set(DISK_FULL);
+    servers.start(1);
+    await("a complaint", [&] {
+      return mentions(servers.log_of(1).substr(before),
+                      "values wait in memory");
+    });
+    if (restarts)
+      servers.lose_power(1, 5);
+    servers.disk(1).set(DISK_WELL);
+    if (restarts)
+      servers.start(1);
+    writer.check(servers, 1);
   }
 }
 

@@ -57,7 +57,11 @@ std::vector<raft::finding> findings_of(const capacity_report& x) {
                            size_for_people(x.limit()));
   std::string advice = "Delete keys, or raise the limit. It is the smallest "
                        "--max-data of all members, or less if their disks are "
-                       "short of space.";
+                       "short of space. The default of --max-data follows a "
+                       "larger disk only after a restart.";
+  if (x.store.limit != UINT64_MAX && x.store.memory_limit == UINT64_MAX)
+    advice += " Until all members run a release after 0.3.0, the values must "
+              "also fit into the memory of each.";
   auto is_near = is_near_limit(x.store.data_bytes, x.limit());
   auto forecast = forecast_of(x);
   if (is_near_limit(x.store.memory_bytes, x.key_memory_limit())) {

@@ -16,8 +16,8 @@ constexpr uint64_t memory_of_program = 64 << 20;
 /// values, the buffers and the page cache.
 constexpr uint64_t fifths_for_keys = 3;
 
-/// The files of the values with their garbage, and a snapshot for another member. A member that
-/// loads one needs more for a moment, which it takes from the share of the log.
+/// The files of the values with their history and garbage, and a snapshot for another member.
+/// At times they need more, up to the quarter of the space that the log leaves of its half.
 constexpr uint64_t snapshot_space_per_data = 3;
 
 /// With less, the log would have no room for a large value.
@@ -64,7 +64,7 @@ uint64_t usual_max_data(const disk_usage& disk, uint64_t snapshot_limit) {
 uint64_t log_share(const disk_usage& disk) {
   if (disk.size == 0)
     return UINT64_MAX;
-  return std::max(space_of_member(disk) / 2, least_log_share);
+  return std::max(space_of_member(disk) / 4, least_log_share);
 }
 
 uint64_t data_share(const disk_usage& disk) {
@@ -72,7 +72,8 @@ uint64_t data_share(const disk_usage& disk) {
     return 0;
   // The file of the log never shrinks.
   auto all = space_of_member(disk);
-  auto rest = all - std::min(all, std::max(disk.log, log_share(disk)));
+  auto rest = all
+              - std::min(all, std::max({disk.log, all / 2, least_log_share}));
   return std::max<uint64_t>(rest / snapshot_space_per_data, 1);
 }
 

@@ -27,6 +27,11 @@ constexpr auto pause_between_checkpoints = 5s;
 constexpr uint64_t least_gain_of_checkpoint = 8 << 20;
 constexpr auto checkpoint_limit = 30min;
 
+/// Commands wait for a checkpoint that frees space, until so many have failed in a row. The space
+/// of a snapshot that was given up may take a moment to come back.
+constexpr int attempts_for_space = 4;
+constexpr auto pause_between_attempts = 500ms;
+
 /// The first one may have begun before the cleaner was done.
 constexpr int checkpoints_for_shrink = 2;
 
@@ -54,8 +59,10 @@ public:
 
   void on(job_alarm) {
     auto state = cfg_.content->shared_state();
+    check_cut_files(state->damage);
     free_space(*state->values);
     report_trouble(*state->values);
+    report_removed_files();
     mend(state->damage, state->values->cannot_heal());
     has_damage_ = state->damage.size() > 0 || !cannot_mend_.empty();
     piece_follows_checkpoint_ = !awaits_checkpoint_;
@@ -71,14 +78,18 @@ public:
       return checkpoint_ended(x);
     if (x.id != id_of_piece)
       return;
+    // A member serves no query before it has caught up.
+    if (x.code != raft::errc::none)
+      cfg_.content->shared_state()->values->look_after_files();
     // The store has heard of a checkpoint before it serves a later query.
     store_knows_checkpoint_ = piece_follows_checkpoint_;
     for (auto& [name_of_value, value] : upkeep_.take_copies())
       send({name_of_value.key, name_of_value.revision, value});
     if (x.code == raft::errc::none && upkeep_.has_garbage())
       pause(upkeep_pause_with_garbage);
-    else if (x.code == raft::errc::none
-             && (upkeep_.is_busy() || is_shrinking()))
+    else if (folder_.awaits_checkpoint()
+             || (x.code == raft::errc::none
+                 && (upkeep_.is_busy() || is_shrinking())))
       pause(upkeep_pause_when_busy);
     else
       pause(has_damage_ ? upkeep_pause_with_damage : upkeep_pause_when_idle);
@@ -105,7 +116,6 @@ private:
   }
 
   void free_space(const value_store& values) {
-    auto& folder = values.folder();
     if (awaits_checkpoint_ || !store_knows_checkpoint_)
       return;
     if (is_shrinking())
@@ -113,14 +123,19 @@ private:
     // A checkpoint has about the size of what the store has in memory.
     auto cost = cfg_.content->usage().memory_bytes
                 + cfg_.content->present().history_memory;
-    auto is_worth_it = folder.obsolete_bytes()
-                       >= std::max(least_gain_of_checkpoint, cost);
-    if (!has_version_4() || raft::now(self_) < next_checkpoint_)
-      return;
-    if (values.needs_checkpoint())
-      cfg_.log.warning(
-        "a file of values was removed or replaced, and is written anew");
-    if (is_worth_it || values.needs_checkpoint())
+    auto is_worth_it
+      = folder_.obsolete_bytes()
+        >= (folder_.is_tight() ? 1 : std::max(least_gain_of_checkpoint, cost));
+    auto is_urgent = folder_.awaits_checkpoint()
+                     || (folder_.has_replaced_files() && failures_ == 0);
+    raft::timespan least_pause = !is_urgent      ? pause_between_checkpoints
+                                 : failures_ > 0 ? pause_between_attempts
+                                                 : upkeep_pause_when_busy;
+    // A cleaner that has failed to replace a file tries again after each checkpoint. But the log
+    // may have the last copies of values that were cut off.
+    auto retries = folder_.lacks_files() && scrub_for_cuts_ == 0;
+    if (has_version_4() && raft::now(self_) >= last_checkpoint_ + least_pause
+        && (is_worth_it || is_urgent || retries))
       ask_for_checkpoint();
   }
 
@@ -134,7 +149,7 @@ private:
     if (shrink_checkpoints_ < checkpoints_for_shrink && has_version_4()) {
       ++shrink_checkpoints_;
       ask_for_checkpoint();
-    } else if (!values.folder().is_sweeping()) {
+    } else if (!folder_.is_sweeping()) {
       shrink_checkpoints_ = 0;
       upkeep_.end_shrink(shrink_order_, shrink_problem_);
     }
@@ -151,7 +166,12 @@ private:
   void checkpoint_ended(const raft::outcome& x) {
     awaits_checkpoint_ = piece_follows_checkpoint_ = store_knows_checkpoint_
       = false;
-    next_checkpoint_ = raft::now(self_) + pause_between_checkpoints;
+    last_checkpoint_ = raft::now(self_);
+    failures_ = x.code == raft::errc::none
+                  ? 0
+                  : std::min(failures_ + 1, attempts_for_space);
+    if (failures_ == attempts_for_space)
+      folder_.give_up_checkpoint();
     if (x.code != raft::errc::none)
       shrink_problem_ = x.text.empty() ? std::string{to_string(x.code)}
                                        : x.text;
@@ -171,11 +191,36 @@ private:
     }
   }
 
+  /// A scrub finds the values that were cut off, which are then repaired as all damage is.
+  void check_cut_files(const damage_table& damage) {
+    if (auto count = folder_.disk().cut_files(); count > cut_files_) {
+      cut_files_ = count;
+      scrub_for_cuts_ = upkeep_.scrubs.give();
+    }
+    if (upkeep_.scrubs.is_done(scrub_for_cuts_) && damage.size() == 0
+        && !damage.has_overflowed()) {
+      folder_.note_checked(cut_files_);
+      scrub_for_cuts_ = 0;
+    }
+  }
+
+  void report_removed_files() {
+    auto lacks_files = folder_.lacks_files();
+    if (std::exchange(lacks_files_, lacks_files) == lacks_files)
+      return;
+    if (lacks_files)
+      cfg_.log.error("a file of values was removed or shortened. Do not stop "
+                     "this member until it has written the values again");
+    else
+      cfg_.log.warning("this member has all of its files of values again");
+  }
+
   // -- damage -----------------------------------------------------------------
 
   void mend(const damage_table& damage, bool cannot_heal) {
     auto all = damage.all();
     auto news = report_damage(damage, all);
+    look_for_more_damage(!news.empty());
     auto before = std::exchange(cannot_mend_, {});
     if (damage.has_overflowed())
       cannot_mend_ = fmt::format("more than {} values are damaged",
@@ -198,6 +243,14 @@ private:
                  raft::get_status{.reply_to = me(), .connections = true});
     if (cfg_.repairs && has_version_4())
       ask_for(all, news);
+  }
+
+  /// Damage seldom hits one value alone, and each would make a snapshot or a backup fail again.
+  void look_for_more_damage(bool has_found_some) {
+    wants_scrub_ = wants_scrub_ || has_found_some;
+    if (upkeep_.scrubs.is_done(upkeep_.scrubs.given)
+        && std::exchange(wants_scrub_, false))
+      upkeep_.scrubs.give();
   }
 
   /// @returns The values that it has not named before.
@@ -258,11 +311,18 @@ private:
   raft::group_actor group_;
   upkeep_settings cfg_;
   upkeep_table& upkeep_ = cfg_.content->upkeep();
+  value_folder& folder_ = *cfg_.content->folder();
 
   bool awaits_checkpoint_ = false;
   bool piece_follows_checkpoint_ = true;
   bool store_knows_checkpoint_ = true;
-  raft::time_point next_checkpoint_{};
+  raft::time_point last_checkpoint_ = raft::time_point::min();
+  /// How many checkpoints have failed in a row.
+  int failures_ = 0;
+  bool lacks_files_ = false;
+  uint64_t cut_files_ = 0;
+  /// Zero when the values of these files are known to be intact.
+  uint64_t scrub_for_cuts_ = 0;
   raft::time_point next_complaint_{};
   /// The order that these checkpoints were requested for.
   uint64_t shrink_order_ = 0;
@@ -270,6 +330,7 @@ private:
   std::string shrink_problem_;
 
   bool has_damage_ = false;
+  bool wants_scrub_ = false;
   /// The damaged values that the log has named.
   std::set<value_name> known_;
   raft::timespan between_questions_ = first_pause_between_questions;

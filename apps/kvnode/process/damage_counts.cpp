@@ -45,7 +45,8 @@ void add_damage_finding(const value_damage& values,
          + " of the values on the disk of this member are damaged. It refuses "
            "reads that need them.",
        "Keep the other members running: it gets the values from them. If you "
-       "have copied or moved its files, put the right ones back. If no member "
+       "have copied or moved its files, put the right ones back and restart "
+       "it. If no member "
        "has them, write each key that its log names twice, and then compact "
        "the history."});
   if (damage_so_far().is_damaged)

@@ -178,7 +178,7 @@ job scrub_disk(const member_parts& member) {
 /// The library knows only whether the log has room.
 job report_unwritten_values(const member_parts& member) {
   auto problem = [content = member.content] {
-    return content->shared_state()->values->trouble().writing;
+    return content->shared_state()->values->refusal();
   };
   job result;
   result.reports.status = [problem](const raft::status& x, auto& to) {
@@ -199,11 +199,32 @@ job report_unwritten_values(const member_parts& member) {
   return result;
 }
 
+/// Until their values are written again, only this process has them.
+job report_removed_files(const member_parts& member) {
+  job result;
+  auto folder = member.content->folder();
+  result.reports.findings = [folder](const raft::status&, auto& to) {
+    if (folder->lacks_files())
+      to.push_back(
+        {"values_removed", raft::log_level::error,
+         "A file of values was removed or shortened. The next start would "
+         "fail.",
+         "Keep this member running: it writes the values again. If this "
+         "finding stays, free space on its disk, and take a backup."});
+  };
+  result.reports.health = [folder](const raft::status&, auto& verdict) {
+    if (folder->lacks_files() && !verdict)
+      verdict = {"values_removed", "a file of values was removed or shortened"};
+  };
+  return result;
+}
+
 constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, keep_leases_and_history},
   {job_start::with_group, compare_states},
   {job_start::with_group, report_capacity},
   {job_start::with_group, report_unwritten_values},
+  {job_start::with_group, report_removed_files},
   {job_start::with_group, remember_users},
   {job_start::when_log_is_read, take_backups},
   {job_start::when_log_is_read, scrub_disk},

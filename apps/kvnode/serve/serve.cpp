@@ -318,11 +318,18 @@ int serve_clients(const process_parts& process, raft::node& node,
   // The other signals come from people, who do not want to wait.
   if (signal == SIGTERM && opts.shutdown_delay > 0ms)
     delay_shutdown(opts, group, http, lines, process.delay);
+  auto has_files
+    = await_removed_files(*member.content->folder(), [&](auto limit) {
+        process.manager.notify(
+          fmt::format("EXTEND_TIMEOUT_USEC={}",
+                      std::chrono::microseconds{limit + 15s}.count()));
+      });
   for (auto& x : jobs)
     x.finish(http_stop_limit);
   stop(node, http, std::chrono::steady_clock::now() - since);
   http_cfg.audit->write_counts();
-  return EXIT_SUCCESS;
+  return has_files ? EXIT_SUCCESS
+                   : complain("the next start will miss a file of values");
 }
 
 /// Starts the node and the store, and waits until the log is read.

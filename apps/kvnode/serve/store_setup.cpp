@@ -9,7 +9,9 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <filesystem>
+#include <thread>
 #include <utility>
 
 namespace kvnode {
@@ -19,7 +21,7 @@ namespace {
 /// A load is logged after each of so many bytes.
 constexpr uint64_t bytes_between_reports = 256 << 20;
 
-/// Logs the progress of a load, and keeps its two states within the memory.
+/// Logs the progress of a load, and keeps its two states within the memory and the disk.
 auto follow_loading(const options& opts, const kv_content* content) {
   return [content, say = opts.node.log_lines,
           memory = key_memory_share(measure_memory(opts.max_memory)),
@@ -36,6 +38,12 @@ auto follow_loading(const options& opts, const kv_content* content) {
     if (old > 0 && old + loaded.size().memory > memory)
       start_again("the keys of a snapshot do not fit into the memory beside "
                   "the old ones");
+    auto& folder = *content->folder();
+    auto old_values = content->state()->size().data - old
+                      + content->state()->history.bytes();
+    if (old_values > folder.cfg().least_file_bytes && folder.lacks_space())
+      start_again("the values of a snapshot do not fit on the disk beside the "
+                  "old ones");
   };
 }
 
@@ -57,16 +65,16 @@ bool has_values_folder(const std::string& data_dir) {
   return std::filesystem::exists(values_folder_in(data_dir), ignored);
 }
 
-/// Returns the size of the snapshot and of the later entries, if a start has to take all values
-/// from them. Otherwise zero: a full disk must not keep a member from starting.
+/// Returns the size of the snapshot and of the later entries, if this start is the first to take the
+/// values from them. Otherwise zero: a full disk must not keep a member from starting.
 uint64_t bytes_to_migrate(const std::string& data_dir) {
+  if (has_values_folder(data_dir))
+    return 0;
   auto opened = raft::offline::stopped_member::open(data_dir);
   if (!opened || (*opened)->groups.empty() || !(*opened)->damage.empty()
       || !(*opened)->with_checkpoint.empty())
     return 0;
   auto& group = (*opened)->groups.front();
-  if (!group.snapshot.index && has_values_folder(data_dir))
-    return 0;
   auto result = measure_disk(data_dir, 0).snapshots;
   (void) (*opened)->read_log(group.group, group.snapshot.index + 1,
                              [&](const raft::entry& x) {
@@ -97,18 +105,22 @@ raft::result_of<raft::done> prepare_values(const options& opts,
                                            const kv_content& content) {
   auto& data_dir = opts.node.data_dir;
   auto disk = measure_disk(data_dir, 0);
-  // A start writes these files anew. Some values can wait in memory.
-  auto room = disk.free + disk.values + content.folder()->cfg().recent_bytes;
-  auto with_margin = [](uint64_t x) { return x + x / 8; };
+  auto room = disk.free;
+  // A few values can wait in memory. More need the reserve of the disk beside them.
+  auto with_margin
+    = [file = content.folder()->cfg().least_file_bytes](uint64_t x) {
+        return x < file ? 0 : x + x / 8 + 3 * file;
+      };
   if (disk.size > 0 && with_margin(disk.snapshots + disk.log) > room)
     if (auto needed = with_margin(bytes_to_migrate(data_dir)); needed > room)
       return raft::failure{
         raft::errc::no_space,
-        fmt::format("the disk of {} has {} free, but moving the values out of "
-                    "its snapshot and log needs {}. Nothing was changed. Free "
-                    "some space, or enlarge the disk",
-                    data_dir, size_for_people(disk.free),
-                    size_for_people(needed - disk.values))};
+        fmt::format(
+          "the disk of {} has {} free, but moving the values out of "
+          "its snapshot and log needs {}. Nothing was changed. Free "
+          "some space, or enlarge the disk. If the log mostly replaces keys, a "
+          "snapshot by the former release just before the update helps, too",
+          data_dir, size_for_people(disk.free), size_for_people(needed))};
   if (disk.snapshots > 0 && !has_values_folder(data_dir))
     opts.node.log_lines(
       {raft::log_level::info,
@@ -124,6 +136,20 @@ void mark_as_migrated(const options& opts) {
   std::error_code ignored;
   std::filesystem::create_directory(values_folder_in(opts.node.data_dir),
                                     ignored);
+}
+
+bool await_removed_files(
+  value_folder& folder,
+  const std::function<void(std::chrono::seconds)>& on_wait) {
+  using namespace std::chrono_literals;
+  constexpr auto limit = 60s;
+  folder.check_names();
+  if (folder.lacks_files())
+    on_wait(limit);
+  for (auto end = std::chrono::steady_clock::now() + limit;
+       folder.lacks_files() && std::chrono::steady_clock::now() < end;)
+    std::this_thread::sleep_for(10ms);
+  return !folder.lacks_files();
 }
 
 raft::node::machine_factory

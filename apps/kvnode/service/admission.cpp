@@ -38,7 +38,7 @@ store_error refusal_of(const server_facts& facts, const store_rights& client,
     return store_error::denied;
   // The log may still have room, but a value that cannot be applied would hold up the deletes.
   if (largest > 0 && facts.content
-      && !facts.content->shared_state()->values->trouble().writing.empty())
+      && !facts.content->shared_state()->values->refusal().empty())
     return store_error::no_space;
   return store_error::none;
 }

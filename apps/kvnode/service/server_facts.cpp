@@ -2,6 +2,7 @@
 
 #include "kvnode/service/passwords.hpp"
 #include "kvnode/store/comparison_table.hpp"
+#include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/user_table.hpp"
 
 #include <algorithm>
@@ -44,6 +45,16 @@ server_facts::find_user(std::string_view token,
 
 bool server_facts::has_diverged() const {
   return comparisons != nullptr && comparisons->is_wrong();
+}
+
+std::string_view server_facts::corruption() const {
+  if (has_diverged())
+    return diverged_text;
+  auto state = content ? content->shared_state() : nullptr;
+  return state && (state->damage.has_overflowed() || state->damage.blocks_log)
+           ? "values on this member's disk are damaged, and cannot be repaired "
+             "one by one"
+           : "";
 }
 
 void server_facts::check_health(std::optional<ailment>& verdict) const {

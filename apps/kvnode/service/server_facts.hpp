@@ -124,6 +124,9 @@ struct server_facts final : user_source {
   /// Whether the state of this member differs from that of the majority.
   bool has_diverged() const;
 
+  /// Returns why this member needs all data anew; empty if it does not.
+  std::string_view corruption() const;
+
   /// As `reporter::health`.
   void check_health(std::optional<ailment>& verdict) const;
 };

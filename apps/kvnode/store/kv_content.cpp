@@ -74,6 +74,8 @@ void kv_content::publish_usage(bool has_refused) {
   memory_limit_.store(state_->limits().memory, relaxed);
   history_bytes_.store(state_->history.bytes(), relaxed);
   limit_.store(state_->limits().data, relaxed);
+  folder()->reserve_for(size.memory + state_->history_memory(),
+                        size.data + state_->history.bytes());
   if (!has_refused)
     return;
   refused_room_ = limit_ - data_bytes_ + memory_limit_;

@@ -117,7 +117,11 @@ void kv_export::count_pinned() {
                    sizeof(x) + sizeof(*old) + of_key, old->value().size)
                                 : size_with_value(sizeof(x)));
   }
-  if (pinned_.data > most_pinned_.data || pinned_.memory > most_pinned_.memory)
+  auto& folder = state_->values->folder();
+  auto fills_disk = folder.lacks_space()
+                    && pinned_.data > folder.cfg().least_file_bytes;
+  if (pinned_.data > most_pinned_.data || pinned_.memory > most_pinned_.memory
+      || fills_disk)
     fail("it was too slow: the values that were replaced meanwhile take too "
          "much space");
 }

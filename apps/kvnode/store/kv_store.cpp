@@ -4,6 +4,7 @@
 #include "kvnode/store/kv_loader.hpp"
 #include "kvnode/store/kv_transaction.hpp"
 #include "kvnode/store/kv_view.hpp"
+#include "kvnode/store/sparing_view.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -72,8 +73,8 @@ raft::bytes kv_store::apply_entry(const raft::entry_info& entry,
 raft::bytes kv_store::try_apply(const raft::entry_info& entry,
                                 raft::bytes_view payload,
                                 raft::in_machine::disk_wait& wait) {
-  if (!state().values->has_room()) [[unlikely]] {
-    wait = [values = state().values] { return values->has_room(); };
+  if (!state().values->takes_commands()) [[unlikely]] {
+    wait = [values = state().values] { return values->takes_commands(); };
     return {};
   }
   value_reader reader{value_reader::patience::gives_up};
@@ -167,10 +168,15 @@ std::optional<raft::bytes> kv_store::run_query(origin query) {
 // -- snapshots and checkpoints ------------------------------------------------
 
 std::unique_ptr<raft::state_view> kv_store::view() {
+  // With checkpoints, only another member needs this snapshot, and it can wait.
+  if (content_->version() > 3)
+    return std::make_unique<sparing_view>(content_->state());
   return std::make_unique<kv_view>(content_->state());
 }
 
 std::unique_ptr<raft::state_loader> kv_store::loader() {
+  // This snapshot has replaced the checkpoint. The new values may need the space of the old ones.
+  content_->folder()->keep_only({});
   content_->comparisons().forget_state();
   return std::make_unique<kv_loader>(*content_, clock_, value_form::whole,
                                      listener_);
@@ -332,7 +338,8 @@ std::optional<store_result> kv_store::on(const transaction& x,
                                          const origin& entry) {
   auto limits = limits_of(x);
   limits.result_bytes = std::min(limits.result_bytes, state().limits().result);
-  limits.sorted_bytes = state().limits().memory / 4;
+  limits.sorted_bytes = std::max(state().limits().memory / 4,
+                                 state().limits().result);
   value_access values{entry.reader};
   if (answers_)
     limits.page_bytes = answers_->limit();
@@ -447,6 +454,8 @@ store_result kv_store::on(hash_piece, const raft::entry_info&) {
 // -- upkeep -------------------------------------------------------------------
 
 store_result kv_store::on(upkeep_piece, const raft::entry_info&) {
+  // A disk may get short without any command.
+  content_->exports.limit_memory(state());
   content_->upkeep().do_piece(state(), [this](bool takes_all) {
     return content_->collect_garbage(freed_by_upkeep, !takes_all);
   });

@@ -53,7 +53,9 @@ void upkeep_table::free_space(value_store& values, const collector& collect) {
   if (shrink_order_ > cleaned_order_ && values.has_shrunk())
     cleaned_order_ = shrink_order_;
   uint64_t order = shrinks.given;
-  has_garbage_ = collect(has_damaged_garbage_ || order > shrink_order_);
+  has_garbage_ = collect(has_damaged_garbage_ || order > shrink_order_
+                         || values.folder().is_tight()
+                         || values.folder().lacks_files());
   has_damaged_garbage_ = has_damaged_garbage_ && has_garbage_;
   if (!has_garbage_ && std::exchange(shrink_order_, order) < order)
     values.shrink();
@@ -173,12 +175,15 @@ void upkeep_table::judge_checked(kv_state& state) {
       state.damage.erase(name);
     } else if (!is_good) {
       state.damage.add(name);
-      // It may also be the last good one.
+      // The page cache, or the store's memory, may also have the last good one.
       raft::bytes cached(value.size);
       if (auto& at = place.on_disk;
           at.file && at.file->read(at.offset, cached, value_file::source::cache)
           && is_intact(value, cached))
         state.values->heal(value, std::move(cached));
+      else if (auto newest = state.values->locate(value).memory;
+               newest && is_intact(value, {newest.get(), value.size}))
+        state.values->heal(value, {newest.get(), newest.get() + value.size});
     }
   }
   checking_.clear();

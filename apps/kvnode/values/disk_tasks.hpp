@@ -44,6 +44,10 @@ public:
   /// Makes sure that a step begins after this call. For any thread.
   void wake();
 
+  bool is_resting() const {
+    return state_ == state::rests;
+  }
+
 private:
   enum class state : uint8_t { rests, runs, runs_again };
 

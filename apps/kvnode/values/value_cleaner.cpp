@@ -22,6 +22,9 @@ namespace {
 /// `shrink` leaves a file alone whose garbage is less than this part of it.
 constexpr uint64_t negligible_part = 32;
 
+/// While the disk is tight, the cleaner does so with this part.
+constexpr uint64_t tolerated_part = 8;
+
 /// One step reads so many blocks of a file.
 constexpr uint64_t blocks_in_step = 4;
 
@@ -31,8 +34,9 @@ bool value_store::clean_step() {
   note_released();
   try {
     if (!copying_) {
-      note_lost_names();
-      if (!choose_sources())
+      note_lost_files();
+      is_copying_ = choose_sources();
+      if (!is_copying_)
         return false;
     }
     if (copying_->next_source < copying_->sources.size())
@@ -43,6 +47,7 @@ bool value_store::clean_step() {
   } catch (const std::system_error& x) {
     // The sources are still there.
     copying_.reset();
+    is_copying_ = false;
     folder_->sweep();
     std::lock_guard guard{mutex_};
     trouble_.cleaning = x.what();
@@ -80,7 +85,7 @@ void value_store::note_released() {
   }
 }
 
-void value_store::note_lost_names() {
+void value_store::note_lost_files() {
   std::vector<std::pair<segment*, value_file_ptr>> all;
   {
     std::lock_guard guard{mutex_};
@@ -89,7 +94,7 @@ void value_store::note_lost_names() {
         all.emplace_back(&x, x.file);
   }
   for (auto& [x, file] : all)
-    x->has_lost_its_name = file->has_lost_its_name();
+    x->is_lost = file->is_lost();
 }
 
 /// Takes the dead values out of the extents of a segment that is not the tail.
@@ -115,22 +120,25 @@ bool value_store::choose_sources() {
   uint64_t live = 0;
   std::unique_lock guard{mutex_};
   auto round = noted_round_;
-  auto is_paused = !trouble_.cleaning.empty();
+  // A copy takes space, and frees that of its sources only after a checkpoint.
+  auto is_paused = !trouble_.cleaning.empty()
+                   || (folder_->lacks_space() && folder_->obsolete_bytes() > 0);
+  auto is_tight = folder_->is_tight();
   auto ends_tail = false;
   for (auto& [position, x] : segments_) {
-    file_usage usage{x.size, x.stored_bytes - x.dead_bytes,
-                     x.has_lost_its_name};
+    file_usage usage{x.size, x.stored_bytes - x.dead_bytes, x.is_lost};
     live += usage.live;
     auto garbage = usage.size - usage.live;
     if (position == tail_position_) {
       // After a large delete, the tail may be larger than all that is left.
-      ends_tail = usage.must_go
-                  || (garbage > usage.live
-                      && garbage > 2 * cfg_.least_file_bytes
-                      && usage.size > 2 * full_file_size(live, 0));
+      ends_tail
+        = usage.must_go || (is_tight && garbage > cfg_.least_file_bytes / 4)
+          || (garbage > usage.live && garbage > 2 * cfg_.least_file_bytes
+              && usage.size > 2 * full_file_size(live, 0));
       continue;
     }
     usage.must_go = usage.must_go
+                    || (is_tight && garbage > usage.size / tolerated_part)
                     || (round > std::max(x.round, finished_round_)
                         && garbage > usage.size / negligible_part);
     positions.push_back(position);
@@ -228,7 +236,6 @@ void value_store::replace_sources() {
       auto& x = sources.insert(segments_.extract(position)).position->second;
       // These were released while they were being copied.
       next.dead.insert(next.dead.end(), x.dead.begin(), x.dead.end());
-      needs_checkpoint_ = needs_checkpoint_ || x.has_lost_its_name;
     }
     for (auto& x : next.dead)
       next.dead_bytes += x.size;
@@ -247,7 +254,10 @@ void value_store::overwrite(const value_ref& x, raft::bytes_view content) {
     if (auto place = locate(x, true).on_disk; place.file) {
       place.file->write(place.offset, content);
       place.file->flush();
-      forget_written_blocks(x.position + x.size);
+      // Otherwise the memory may have the last good copies of other values.
+      if (auto copy = locate(x).memory;
+          copy && !is_intact(x, {copy.get(), x.size}))
+        forget_written_blocks(x.position + x.size);
     }
   } catch (const std::system_error& why) {
     // The value is checked again, and stays listed as damaged.

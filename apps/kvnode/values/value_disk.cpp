@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <charconv>
 #include <cstdlib>
@@ -87,16 +88,19 @@ std::vector<uint64_t> list_values(const std::string& data_dir) {
   return result;
 }
 
+using cut_counter = std::shared_ptr<std::atomic<uint64_t>>;
+
 class real_file final : public value_file {
 public:
-  /// @param is_lasting False: it need not be durable, nor have a name.
-  real_file(uint64_t its_number, std::string path, int fd, bool is_lasting)
+  /// @param cuts Counts each time that it is shortened. Null: it need not be durable, nor have a name.
+  real_file(uint64_t its_number, std::string path, int fd, cut_counter cuts)
     : value_file(its_number),
       path_(std::move(path)),
       file_(fd),
-      is_lasting_(is_lasting) {
+      cuts_(std::move(cuts)),
+      least_size_(real_file::size()) {
     // Clients seldom read the neighbors of a value with it.
-    if (is_lasting)
+    if (cuts_)
       posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
   }
 
@@ -132,6 +136,8 @@ public:
   }
 
   void write(uint64_t offset, raft::bytes_view from) override {
+    // The write would hide it behind a hole.
+    look_for_cut();
     for (auto rest = from; !rest.empty();) {
       auto n = pwrite(file_.fd, rest.data(), rest.size(),
                       static_cast<off_t>(offset + from.size() - rest.size()));
@@ -139,6 +145,8 @@ public:
         throw_errno("cannot write " + path_);
       rest = rest.subspan(static_cast<size_t>(n));
     }
+    if (auto end = offset + from.size(); end > least_size_)
+      least_size_ = end;
     // Flushing much at once would hold up the flushes of the log. Only whole stretches are
     // begun, since a page that is being written back may block the next write to it.
     constexpr uint64_t stretch = 1 << 20;
@@ -149,15 +157,25 @@ public:
   }
 
   void flush() override {
-    if (is_lasting_ && fdatasync(file_.fd) != 0)
+    if (cuts_ && fdatasync(file_.fd) != 0)
       throw_errno("cannot flush " + path_);
   }
 
-  bool has_lost_its_name() const override {
-    return is_lasting_ && !is_same_file(file_.fd, path_);
+  bool is_lost() const override {
+    look_for_cut();
+    return cuts_ && (is_cut_ || !is_same_file(file_.fd, path_));
   }
 
 private:
+  void look_for_cut() const {
+    uint64_t least = least_size_;
+    if (auto found = cuts_ ? size() : least;
+        found < least && least_size_.compare_exchange_strong(least, found)) {
+      is_cut_ = true;
+      ++*cuts_;
+    }
+  }
+
   /// A bad sector gives zeros, so that the page cache cannot hide it.
   /// @returns False if the file system cannot do that.
   bool read_directly(uint64_t offset, std::span<std::byte> to) const {
@@ -183,7 +201,9 @@ private:
 
   std::string path_;
   open_descriptor file_;
-  bool is_lasting_;
+  cut_counter cuts_;
+  mutable std::atomic<uint64_t> least_size_;
+  mutable std::atomic<bool> is_cut_ = false;
 };
 
 class disk_of_member final : public value_disk {
@@ -226,11 +246,23 @@ public:
     flush_folder(data_dir_);
   }
 
+  std::optional<uint64_t> free_bytes() const override {
+    std::error_code code;
+    auto found = fs::space(data_dir_, code);
+    if (code || found.capacity == 0)
+      return std::nullopt;
+    return found.available;
+  }
+
+  uint64_t cut_files() const override {
+    return *cuts_;
+  }
+
 private:
   value_file_ptr open(uint64_t number, int flags) {
     auto path = path_of_values(data_dir_, number);
     return std::make_shared<real_file>(number, path, open_or_throw(path, flags),
-                                       true);
+                                       cuts_);
   }
 
   /// Another directory at the same path is somebody else's.
@@ -246,6 +278,7 @@ private:
   std::string data_dir_;
   std::mutex mutex_;
   open_descriptor directory_{-1};
+  cut_counter cuts_ = std::make_shared<std::atomic<uint64_t>>(0);
 };
 
 class disk_for_scratch final : public value_disk {
@@ -269,7 +302,7 @@ public:
     // All values of a missing file count as damaged.
     return std::make_shared<real_file>(
       number, path, fs::exists(path) ? open_or_throw(path, O_RDONLY) : -1,
-      false);
+      nullptr);
   }
 
   value_file_ptr create(uint64_t number) override {
@@ -281,7 +314,7 @@ public:
     if (fd < 0)
       throw_errno("cannot create " + name);
     unlink(path.c_str());
-    return std::make_shared<real_file>(number, name, fd, false);
+    return std::make_shared<real_file>(number, name, fd, nullptr);
   }
 
   void remove(uint64_t) override {

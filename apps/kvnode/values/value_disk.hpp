@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -48,8 +49,9 @@ public:
 
   virtual void flush() = 0;
 
-  /// Whether somebody has removed or replaced the file, so that the next start would miss it.
-  virtual bool has_lost_its_name() const = 0;
+  /// Whether somebody has removed, replaced or shortened the file, so that the next start would
+  /// miss it. A shortened file stays lost when a write makes it longer.
+  virtual bool is_lost() const = 0;
 
   const uint64_t number;
 };
@@ -75,6 +77,16 @@ public:
 
   /// Makes the names of the new files durable.
   virtual void flush_names() = 0;
+
+  /// Returns none if the free space is unknown. Does not throw.
+  virtual std::optional<uint64_t> free_bytes() const {
+    return std::nullopt;
+  }
+
+  /// Returns how many files somebody was seen to have shortened. Does not throw.
+  virtual uint64_t cut_files() const {
+    return 0;
+  }
 };
 
 /// Returns the files of a member. It does not touch the directory before the first call.

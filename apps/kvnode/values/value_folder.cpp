@@ -1,5 +1,7 @@
 #include "kvnode/values/value_folder.hpp"
 
+#include "kvnode/values/cleaning_rule.hpp"
+
 #include <algorithm>
 #include <system_error>
 #include <utility>
@@ -11,7 +13,7 @@ value_folder::value_folder(std::unique_ptr<value_disk> disk, value_settings cfg)
   : disk_(std::move(disk)),
     cfg_(std::move(cfg)),
     fetches_(std::make_shared<fetch_table>(cfg_.runner, cfg_.recent_bytes)) {
-  // nop
+  reserve_for(0, 0);
 }
 
 value_file_ptr value_folder::open(uint64_t number) {
@@ -46,6 +48,7 @@ void value_folder::keep_only(const number_set& numbers) {
     kept_ = disk_->is_lasting() ? numbers : number_set{};
     knows_checkpoint_ = true;
   }
+  expects_checkpoint_ = true;
   sweep();
 }
 
@@ -57,6 +60,7 @@ void value_folder::sweep() {
     } catch (const std::system_error&) {
       // The next start finds the files that are left.
     }
+    self->check_names();
     --self->sweeps_;
   };
   if (cfg_.runner)
@@ -79,9 +83,11 @@ void value_folder::list_once() {
 
 void value_folder::remove_unneeded() {
   std::unique_lock guard{mutex_};
-  if (!knows_checkpoint_)
-    return;
+  auto may_remove = knows_checkpoint_;
   guard.unlock();
+  measure_space();
+  if (!may_remove)
+    return;
   list_once();
   guard.lock();
   std::map<uint64_t, value_file_ptr> unneeded;
@@ -99,11 +105,41 @@ void value_folder::remove_unneeded() {
   uint64_t bytes = 0;
   for (auto& x : obsolete)
     bytes += x->size();
-  obsolete_bytes_ = bytes;
   for (auto& [number, file] : unneeded) {
     disk_->remove(number);
     file = nullptr;
   }
+  // In this order, or the member would refuse values for a moment.
+  measure_space();
+  obsolete_bytes_ = bytes;
+}
+
+void value_folder::reserve_for(uint64_t checkpoint_bytes,
+                               uint64_t value_bytes) {
+  // For a copy of the cleaner, and for the values that are under way.
+  constexpr uint64_t spare_files = 3;
+  auto file = full_file_size(value_bytes, cfg_.least_file_bytes);
+  // Each command comes here.
+  reserve_.store(checkpoint_bytes + spare_files * file,
+                 std::memory_order_relaxed);
+}
+
+void value_folder::measure_space() {
+  free_ = disk_->free_bytes().value_or(UINT64_MAX);
+}
+
+void value_folder::check_names() {
+  std::vector<std::pair<value_file_ptr, bool>> kept;
+  {
+    std::lock_guard guard{mutex_};
+    for (auto& [number, file] : files_)
+      if (auto is_used = file.use_count() > 1; file && kept_.contains(number))
+        kept.emplace_back(file, is_used);
+  }
+  std::erase_if(kept, [](auto& x) { return !x.first->is_lost(); });
+  uses_missing_files_ = std::ranges::any_of(kept,
+                                            [](auto& x) { return x.second; });
+  lacks_files_ = !kept.empty();
 }
 
 } // namespace kvnode

@@ -85,6 +85,58 @@ public:
     return obsolete_bytes_;
   }
 
+  // -- space ------------------------------------------------------------------
+  //
+  // Only a checkpoint frees files, and it needs space itself. So the member leaves a *reserve*
+  // of its disk free, or it could fill the disk for good.
+
+  /// Fits the reserve to a store.
+  void reserve_for(uint64_t checkpoint_bytes, uint64_t value_bytes);
+
+  /// Each sweep does this, too.
+  void measure_space();
+
+  /// Whether writing so many bytes would touch the reserve, as of the last measurement.
+  bool lacks_space(uint64_t bytes = 0) const {
+    return free_ < reserve_ + bytes;
+  }
+
+  /// Whether it has less than twice the reserve. All garbage should go then, before writes suffer.
+  bool is_tight() const {
+    return lacks_space(reserve_);
+  }
+
+  /// Whether it lacks space, and a checkpoint would free some.
+  bool awaits_checkpoint(uint64_t bytes = 0) const {
+    return lacks_space(bytes) && obsolete_bytes_ > 0 && expects_checkpoint_;
+  }
+
+  /// Checkpoints keep failing. Nothing waits for them until one is stored.
+  void give_up_checkpoint() {
+    expects_checkpoint_ = false;
+  }
+
+  // -- files that somebody has removed ----------------------------------------
+
+  /// Looks for the files that a start may need. Each sweep does this, too.
+  void check_names();
+
+  /// Whether one of them was missing, so that only this process has its values. Or a file was
+  /// shortened, and it is not known yet which values are gone.
+  bool lacks_files() const {
+    return lacks_files_ || disk_->cut_files() > checked_cuts_;
+  }
+
+  /// All values were checked after `value_disk::cut_files` had reached this number.
+  void note_checked(uint64_t cuts) {
+    checked_cuts_ = cuts;
+  }
+
+  /// Whether no store needs the missing ones any more. A checkpoint then ends the danger.
+  bool has_replaced_files() const {
+    return lacks_files_ && !uses_missing_files_;
+  }
+
 private:
   void list_once();
   void remove_unneeded();
@@ -103,6 +155,12 @@ private:
   bool knows_checkpoint_ = false;
   std::atomic<uint64_t> sweeps_ = 0;
   std::atomic<uint64_t> obsolete_bytes_ = 0;
+  std::atomic<uint64_t> free_ = UINT64_MAX;
+  std::atomic<uint64_t> reserve_ = 0;
+  std::atomic<bool> expects_checkpoint_ = true;
+  std::atomic<bool> lacks_files_ = false;
+  std::atomic<bool> uses_missing_files_ = false;
+  std::atomic<uint64_t> checked_cuts_ = 0;
 };
 
 } // namespace kvnode

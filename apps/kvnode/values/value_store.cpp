@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <cstring>
 #include <stdexcept>
 #include <utility>
 
@@ -15,7 +16,7 @@ namespace kvnode {
 
 namespace {
 
-/// The cleaner hears of released values in batches of this size.
+/// The cleaner hears of released values in batches of so many, or of a quarter of a file.
 constexpr size_t releases_in_batch = 1024;
 
 /// While the disk is full, so many times the usual memory may wait for it.
@@ -24,7 +25,8 @@ constexpr uint64_t memory_on_full_disk = 4;
 /// Not a CRC: all values of one size that end with their own CRC have the same one, and the
 /// checksum stands for its value in comparisons.
 uint32_t checksum_of(raft::bytes_view x) {
-  return static_cast<uint32_t>(XXH3_64bits(x.data(), x.size()));
+  // An empty value has no place, and its `value_ref` is all zeros.
+  return x.empty() ? 0 : static_cast<uint32_t>(XXH3_64bits(x.data(), x.size()));
 }
 
 /// Takes the values that a file has from the front of a sorted list.
@@ -94,8 +96,9 @@ value_ref value_store::add(std::string_view value) {
     begin_block(value.size());
   auto from = raft::as_bytes(value);
   // No other thread reads these bytes before it has got the result.
-  std::ranges::copy(from,
-                    last_block_.content.get() + (end_ - last_block_.position));
+  // Not ranges::copy, which g++ 12 turns into a loop over single bytes.
+  std::memcpy(last_block_.content.get() + (end_ - last_block_.position),
+              from.data(), from.size());
   return {std::exchange(end_, end_ + value.size()),
           static_cast<uint32_t>(value.size()), checksum_of(from)};
 }
@@ -119,7 +122,9 @@ void value_store::release(const value_ref& x) {
   if (x.size == 0)
     return;
   just_released_.push_back({x.position, x.size});
-  if (just_released_.size() >= releases_in_batch)
+  just_released_bytes_ += x.size;
+  if (just_released_.size() >= releases_in_batch
+      || just_released_bytes_ >= cfg_.least_file_bytes / 4)
     hand_over_released();
 }
 
@@ -130,6 +135,7 @@ void value_store::hand_over_released() {
                      just_released_.end());
   }
   just_released_.clear();
+  just_released_bytes_ = 0;
   cleaner_->wake();
 }
 
@@ -145,15 +151,20 @@ bool value_store::has_room() {
               < written_ + memory_on_full_disk * cfg_.recent_bytes;
 }
 
+bool value_store::takes_commands() {
+  auto end = last_block_.position;
+  return has_room() && !is_freeing_space(end - std::min(end, written_.load()));
+}
+
+bool value_store::is_freeing_space(uint64_t unwritten) const {
+  return folder_->lacks_space(unwritten)
+         && (!cleaner_->is_resting() || folder_->is_sweeping()
+             || folder_->awaits_checkpoint(unwritten));
+}
+
 void value_store::tidy() {
-  {
-    std::lock_guard guard{mutex_};
-    checks_names_ = true;
-  }
-  if (!trouble().writing.empty())
-    writer_->wake();
   hand_over_released();
-  folder_->sweep();
+  look_after_files();
 }
 
 void value_store::shrink() {
@@ -201,7 +212,6 @@ std::vector<listed_file> value_store::list_files(uint64_t end) {
   std::vector<listed_file> result;
   value_folder::number_set numbers;
   std::lock_guard guard{mutex_};
-  needs_checkpoint_ = false;
   // A later file may not be durable, and a start would not open it.
   for (auto& [position, x] : segments_)
     if (position < end) {
@@ -257,6 +267,17 @@ value_store::block_at(uint64_t position) const {
     std::ranges::upper_bound(recent_, position, {}, &block::position));
 }
 
+void value_store::look_after_files() {
+  {
+    std::lock_guard guard{mutex_};
+    checks_names_ = true;
+  }
+  if (!trouble().writing.empty())
+    writer_->wake();
+  cleaner_->wake();
+  folder_->sweep();
+}
+
 value_place value_store::locate(const value_ref& x, bool prefers_disk) const {
   std::lock_guard guard{mutex_};
   if (!recent_.empty()
@@ -279,6 +300,14 @@ bool value_store::has_shrunk() const {
   std::lock_guard guard{mutex_};
   return finished_round_ == round_ || !trouble_.writing.empty()
          || !trouble_.cleaning.empty();
+}
+
+std::string value_store::refusal() const {
+  auto result = trouble().writing;
+  if (result.empty() && folder_->lacks_space() && !is_copying_
+      && !folder_->awaits_checkpoint())
+    return "the disk has no more room than it needs to free old values";
+  return result;
 }
 
 value_store::troubles value_store::trouble() const {

@@ -60,8 +60,10 @@ public:
   /// False while too many values wait for the disk. `add` still takes more.
   bool has_room();
 
-  /// Frees space where that is worth it, and writes files again that somebody has removed. Call
-  /// it now and then.
+  /// Also false while new values would touch the reserve of the disk, and space is being freed.
+  bool takes_commands();
+
+  /// As `look_after_files`, with all values that were released. Call it now and then.
   void tidy();
 
   /// Begins to free the space of nearly all released values.
@@ -97,6 +99,9 @@ public:
 
   // -- for all threads --------------------------------------------------------
 
+  /// Frees space where that is worth it, and writes files again that somebody has removed.
+  void look_after_files();
+
   /// @param prefers_disk Gives the place in memory only for a value that is not written yet.
   value_place locate(const value_ref& x, bool prefers_disk = false) const;
 
@@ -106,12 +111,6 @@ public:
 
   /// Whether the last `shrink` has ended, also by a failure.
   bool has_shrunk() const;
-
-  /// Whether the stored checkpoint may list a file that somebody has removed, and whose values
-  /// are in another one by now.
-  bool needs_checkpoint() const {
-    return needs_checkpoint_;
-  }
 
   /// Whether the disk has refused to overwrite a damaged value, as it may with a bad sector.
   bool cannot_heal() const {
@@ -127,6 +126,9 @@ public:
 
   /// Empty texts if all is well.
   troubles trouble() const;
+
+  /// Returns why clients must not add values now; empty if they may.
+  std::string refusal() const;
 
   value_folder& folder() const {
     return *folder_;
@@ -154,7 +156,7 @@ private:
     uint64_t dead_bytes = 0;
     /// The last `shrink` before the cleaner wrote this file.
     uint64_t round = 0;
-    bool has_lost_its_name = false;
+    bool is_lost = false;
   };
 
   /// By a position at or before their first value, and after all values of the one before.
@@ -177,6 +179,7 @@ private:
 
   void begin_block(uint64_t least_size);
   void hand_over_released();
+  bool is_freeing_space(uint64_t unwritten) const;
   std::deque<block>::const_iterator block_at(uint64_t position) const;
 
   // -- value_writer.cpp -------------------------------------------------------
@@ -190,7 +193,7 @@ private:
 
   bool clean_step();
   void note_released();
-  void note_lost_names();
+  void note_lost_files();
   void drop_dead(uint64_t position);
   bool choose_sources();
   void copy_piece();
@@ -206,6 +209,7 @@ private:
   uint64_t end_ = 0;
   block last_block_;
   std::vector<value_range> just_released_;
+  uint64_t just_released_bytes_ = 0;
   std::string missing_file_;
 
   // Only the writer uses these.
@@ -246,8 +250,9 @@ private:
   std::atomic<uint64_t> flushed_ = 0;
   /// As the cleaner has last seen them.
   std::atomic<uint64_t> live_bytes_ = 0;
-  std::atomic<bool> needs_checkpoint_ = false;
   std::atomic<bool> cannot_heal_ = false;
+  /// The cleaner has found work.
+  std::atomic<bool> is_copying_ = false;
 };
 
 } // namespace kvnode

@@ -16,10 +16,11 @@ namespace {
 constexpr uint64_t page_of_disk = 4096;
 
 /// Whether space or file descriptors are missing, which may be there later.
-bool may_pass(const std::system_error& x) {
+bool may_pass(const std::system_error& x, bool is_flush) {
   auto code = x.code().value();
-  return code == ENOSPC || code == EDQUOT || code == EFBIG || code == EMFILE
-         || code == ENFILE;
+  // After a failed flush, the kernel may have dropped what it could not write.
+  return code == EMFILE || code == ENFILE
+         || (!is_flush && (code == ENOSPC || code == EDQUOT || code == EFBIG));
 }
 
 } // namespace
@@ -59,8 +60,7 @@ bool value_store::write_step() {
                          end - from});
     return true;
   } catch (const std::system_error& x) {
-    // After a failed flush, the kernel may have dropped what it could not write.
-    if (!must_flush && may_pass(x) && cfg_.runner) {
+    if (may_pass(x, must_flush) && cfg_.runner) {
       guard.lock();
       trouble_.writing = x.what();
       return false;
@@ -89,6 +89,7 @@ void value_store::write_piece(uint64_t position, raft::bytes_view piece) {
   extent added{position, static_cast<uint32_t>(tail_size_),
                static_cast<uint32_t>(piece.size())};
   tail_size_ += piece.size();
+  folder_->measure_space();
   {
     std::lock_guard guard{mutex_};
     tail_position_ = tail_position_.value_or(position);
@@ -107,16 +108,20 @@ void value_store::write_piece(uint64_t position, raft::bytes_view piece) {
     cleaner_->wake();
 }
 
+/// Can be repeated after a lack of file descriptors.
 void value_store::flush_files() {
   for (auto& x : unflushed_)
     if (auto file = x.lock())
       file->flush();
   unflushed_.clear();
-  if (std::exchange(has_new_names_, false))
+  if (has_new_names_)
     folder_->disk().flush_names();
+  has_new_names_ = false;
   // No later write touches a page that a checkpoint needs.
   tail_size_ = (tail_size_ + page_of_disk - 1) / page_of_disk * page_of_disk;
   flushed_ = written_.load();
+  std::lock_guard guard{mutex_};
+  trouble_.writing.clear();
 }
 
 /// @param up_to The blocks before this position go even if there is memory for them.

@@ -110,7 +110,7 @@ TEST_CASE("the log leaves room for two snapshots") {
                   .free = 400 * mib,
                   .log = 100 * mib,
                   .snapshots = 100 * mib};
-  CHECK(log_share(disk) == 300 * mib);
+  CHECK(log_share(disk) == 150 * mib);
   CHECK(data_share(disk) == 100 * mib);
   disk.log = 900 * mib;
   CHECK(data_share(disk) == 500 * mib / 3);
@@ -123,7 +123,7 @@ TEST_CASE("the log leaves room for two snapshots") {
 TEST_CASE("only a small machine changes the other settings") {
   options opts;
   http_settings http;
-  fit_to_machine(opts, {8000 * mib}, empty_disk(9000 * mib));
+  fit_to_machine(opts, {8000 * mib}, empty_disk(18'000 * mib));
   fit_to_machine(http, {9000 * mib});
   CHECK(opts.group.snapshot_bytes == raft::settings{}.snapshot_bytes);
   CHECK(opts.group.max_open_bytes == raft::settings{}.max_open_bytes);
@@ -132,7 +132,7 @@ TEST_CASE("only a small machine changes the other settings") {
   fit_to_machine(opts, {400 * mib}, empty_disk(800 * mib));
   fit_to_machine(http, {400 * mib});
   CHECK(opts.max_data == 7);
-  CHECK(opts.group.snapshot_bytes == 100 * mib);
+  CHECK(opts.group.snapshot_bytes == 50 * mib);
   CHECK(opts.group.max_open_bytes == 25 * mib);
   CHECK(http.max_held_bytes == 25 * mib / 2);
   CHECK(http.max_pending_bytes == 25 * mib);
@@ -185,7 +185,7 @@ TEST_CASE_FIXTURE(watched_member,
   after(1s);
   disk.free = 60 * mib;
   CHECK(after(1min).empty());
-  CHECK(watch.max_log_bytes() == 30 * mib);
+  CHECK(watch.max_log_bytes() == 15 * mib);
   CHECK(watch.report().own.by_disk == 1000 * mib);
   CHECK(watch.report().growth.disk == 99 * mib);
   CHECK(after(1min).starts_with("The disk of this member has 60.0 MiB free"));

@@ -77,6 +77,18 @@ struct member_process {
     }
   }
 
+  void fill() {
+    for (auto i = 0; i < 60; ++i)
+      kv.put(std::to_string(i), value_of(i));
+    tasks->run_all();
+  }
+
+  /// Lets the cleaner have the replaced values.
+  void forget_history() {
+    kv.ask(compact_history{kv.shared->present().newest});
+    keep_up();
+  }
+
   /// Writes so much that the earlier values have left the memory.
   void push_out() {
     for (auto i = 0; i < 4; ++i)
@@ -169,8 +181,9 @@ TEST_CASE(
         take_step(x, rng);
         files.is_full = [is_full = steps % 200 > 180] { return is_full; };
         if (!view && rng() % 30 == 0) {
-          // Without running any task.
-          next_state = bytes_of(x.kv.store);
+          // Without running any task, and also on a full disk.
+          next_state.clear();
+          kv_view{x.kv.shared->state()}.read(next_state, 1 << 20);
           next.clear();
           view = x.kv.store.own_checkpoints()->take_checkpoint();
         }
@@ -494,6 +507,21 @@ TEST_CASE("a damaged value is repaired only by the right bytes") {
   CHECK(x.damage().size() == 0);
 }
 
+TEST_CASE("values that are still in memory are repaired from there") {
+  memory_values files;
+  member_process x{files};
+  // The scrub meets the newest value first.
+  for (auto i = 3; i > 0; --i)
+    x.kv.put(std::to_string(i), value_of(i));
+  auto before = x.kv.dump();
+  auto checkpoint = x.take_checkpoint();
+  REQUIRE(files.spoil("<") == 3);
+  x.scrub();
+  x.keep_up(3);
+  CHECK(x.damage().size() == 0);
+  CHECK(member_process{files, checkpoint}.kv.dump() == before);
+}
+
 TEST_CASE("a start refuses a file that is missing or too short") {
   memory_values files;
   bytes checkpoint;
@@ -510,18 +538,199 @@ TEST_CASE("a start refuses a file that is missing or too short") {
   CHECK_THROWS_AS((member_process{files, checkpoint}), std::system_error);
 }
 
-TEST_CASE("files that somebody removes are written again") {
+TEST_CASE("a removed file is missed until no start needs it") {
+  for (auto is_obsolete : {false, true}) {
+    CAPTURE(is_obsolete);
+    memory_values files;
+    member_process x{files};
+    auto& folder = *x.kv.shared->folder();
+    x.fill();
+    x.take_checkpoint();
+    auto oldest = files.named.begin()->first;
+    if (is_obsolete) {
+      x.fill();
+      x.forget_history();
+      REQUIRE(folder.obsolete_bytes() > 0);
+    }
+    files.named.erase(oldest);
+    files.is_full = [] { return true; };
+    x.keep_up();
+    CHECK(folder.lacks_files());
+    files.is_full = [] { return false; };
+    // It may list files that are still missing.
+    x.take_checkpoint();
+    x.keep_up();
+    CHECK(folder.has_replaced_files() == folder.lacks_files());
+    auto checkpoint = x.take_checkpoint();
+    CHECK_FALSE(folder.lacks_files());
+    CHECK(member_process{files, checkpoint}.kv.dump() == x.kv.dump());
+  }
+}
+
+TEST_CASE("a store leaves the space that its next checkpoint needs") {
+  memory_values files;
+  files.capacity = 70'000;
+  member_process x{files};
+  auto& folder = *x.kv.shared->folder();
+  x.fill();
+  x.take_checkpoint();
+  std::mt19937_64 rng{1};
+  auto waits = 0;
+  for (uint64_t i = 0; i < 3000; ++i) {
+    disk_wait wait;
+    auto key = std::to_string(rng() % 60);
+    if (!x.attempt(only(put_key{key, value_of(i)}), wait)) {
+      x.tasks->run_all();
+      REQUIRE((wait() || folder.awaits_checkpoint()));
+      x.take_checkpoint();
+      ++waits;
+    }
+    x.forget_history();
+    auto why = x.kv.shared->state()->values->trouble();
+    REQUIRE(why.writing + why.cleaning == "");
+  }
+  CHECK(waits > 10);
+}
+
+TEST_CASE("a short disk gets the space of scattered garbage back") {
   memory_values files;
   member_process x{files};
-  for (auto i = 0; i < 60; ++i)
+  x.fill();
+  x.take_checkpoint();
+  for (auto i = 0; i < 60; i += 4)
+    x.kv.one(delete_keys{{std::to_string(i)}});
+  x.kv.put("last", "");
+  x.forget_history();
+  auto before = files.size();
+  files.capacity = before + 25'000;
+  for (auto i = 0; i < 8; ++i) {
+    x.keep_up();
+    x.take_checkpoint();
+  }
+  CHECK(files.size() < before - 10 * 300);
+}
+
+TEST_CASE("the cleaner does not fill a short disk while checkpoints fail") {
+  memory_values files;
+  member_process x{files};
+  for (auto i = 0; i < 240; ++i)
     x.kv.put(std::to_string(i), value_of(i));
   x.take_checkpoint();
-  files.named.clear();
+  for (auto i = 0; i < 240; i += 4)
+    x.kv.one(delete_keys{{std::to_string(i)}});
+  x.kv.put("last", "");
+  x.forget_history();
+  auto before = files.size();
+  files.capacity = before + 40'000;
+  x.kv.shared->folder()->give_up_checkpoint();
+  x.keep_up(10);
+  CHECK(files.size() > before);
+  CHECK(files.size() <= before + 8192);
+}
+
+TEST_CASE("commands alone do not fill a short disk with their garbage") {
+  memory_values files;
+  files.capacity = 70'000;
+  member_process x{files};
+  x.fill();
+  x.take_checkpoint();
+  // As while a member catches up: no upkeep, and the cleaner runs only if it is awaited.
+  for (uint64_t i = 0; i < 1000; ++i) {
+    auto key = std::to_string(i * 7 % 60);
+    auto value = value_of(i);
+    for (const store_request& next :
+         {store_request{only(put_key{key, value})},
+          store_request{compact_history{x.kv.shared->present().newest}}})
+      for (disk_wait wait; !x.attempt(next, wait);) {
+        x.tasks->run_all();
+        if (!wait())
+          x.take_checkpoint();
+      }
+    while (x.tasks->run_one(disk_lane::write)) {
+      // nop
+    }
+    REQUIRE(x.kv.shared->state()->values->trouble().writing == "");
+  }
+}
+
+TEST_CASE("nothing waits for checkpoints that fail, and values are refused") {
+  memory_values files;
+  member_process x{files};
+  x.fill();
+  x.take_checkpoint();
+  x.fill();
+  x.forget_history();
+  files.capacity = files.size() + 1000;
   x.keep_up();
-  CHECK(x.kv.shared->state()->values->needs_checkpoint());
+  disk_wait wait;
+  REQUIRE_FALSE(x.attempt(only(delete_keys{{"1"}}), wait));
+  x.kv.shared->folder()->give_up_checkpoint();
+  CHECK(wait());
+  CHECK(x.kv.shared->state()->values->refusal() != "");
+}
+
+TEST_CASE("a snapshot that would fill the disk is postponed") {
+  memory_values files;
+  member_process x{files};
+  x.fill();
+  x.keep_up();
+  auto size = x.read(x.kv.store.view()).size();
+  files.capacity = files.size() + size + 20'000;
+  REQUIRE_FALSE(x.kv.shared->folder()->lacks_space());
+  CHECK_THROWS_AS(x.read(x.kv.store.view()),
+                  raft::in_machine::snapshot_postponed);
+}
+
+TEST_CASE("the old files go as soon as a snapshot is loaded") {
+  memory_values files;
+  member_process x{files};
+  x.fill();
+  x.take_checkpoint();
+  auto old = files.named.begin()->first;
+  load(x.kv.store, x.read(x.kv.store.view()));
+  x.tasks->run_all();
+  CHECK_FALSE(files.named.contains(old));
+}
+
+TEST_CASE("a lack of file descriptors only postpones a checkpoint") {
+  memory_values files;
+  member_process x{files};
+  x.fill();
+  files.lacks_descriptors = true;
+  CHECK_THROWS_AS(x.take_checkpoint(), raft::in_machine::snapshot_postponed);
+  files.lacks_descriptors = false;
   auto checkpoint = x.take_checkpoint();
-  CHECK_FALSE(x.kv.shared->state()->values->needs_checkpoint());
-  CHECK(member_process{files, checkpoint}.kv.dump() == x.kv.dump());
+  auto before = x.kv.dump();
+  files.lose_power();
+  CHECK(member_process{files, checkpoint}.kv.dump() == before);
+}
+
+TEST_CASE("values of all sizes compare as texts, wherever they are") {
+  using enum key_comparison::relation_t;
+  const std::string values[] = {
+    "", std::string(1, '\0'), "a", "b", "ab", value_of(1), value_of(1, 3000)};
+  for (auto& stored : values) {
+    memory_values files;
+    member_process first{files};
+    first.kv.put("k", stored);
+    auto check = [&](member_process& x) {
+      for (auto& other : values)
+        for (auto [relation, holds] : {std::pair{equal, stored == other},
+                                       {not_equal, stored != other},
+                                       {less, stored < other},
+                                       {greater, stored > other}})
+          CHECK(x.kv
+                  .ask(transaction{
+                    .comparisons = {has_value({"k"}, other, relation)}})
+                  .transaction.succeeded
+                == holds);
+      bytes found;
+      CHECK_FALSE(x.kv.shared->find("k", found).needs_store);
+    };
+    check(first);
+    member_process second{files, first.take_checkpoint()};
+    check(second);
+  }
 }
 
 TEST_CASE("the files of an earlier process go when a snapshot is loaded") {

@@ -126,7 +126,11 @@ public:
   std::map<uint64_t, std::shared_ptr<content>> named;
   /// How often the page cache has what is read.
   uint64_t percent_cached = 100;
-  std::function<bool()> is_full = [] { return false; };
+  /// The size of the disk. Its last bytes can still be written.
+  uint64_t capacity = UINT64_MAX;
+  std::function<bool()> is_full = [this] { return size() >= capacity; };
+  /// Makes the flush of the names fail.
+  bool lacks_descriptors = false;
   /// The files that were removed, and the reads that had to wait for the disk.
   uint64_t removed = 0;
   uint64_t slow_reads = 0;
@@ -183,7 +187,7 @@ private:
       content_->flushed_size = size();
     }
 
-    bool has_lost_its_name() const override {
+    bool is_lost() const override {
       return !owner_.named.contains(number);
     }
 
@@ -228,7 +232,14 @@ private:
     }
 
     void flush_names() override {
+      if (owner_.lacks_descriptors)
+        throw std::system_error{EMFILE, std::generic_category(),
+                                "cannot open the folder"};
       owner_.flushed_names_ = owner_.named;
+    }
+
+    std::optional<uint64_t> free_bytes() const override {
+      return owner_.is_full() ? 0 : owner_.capacity - owner_.size();
     }
 
   private:

@@ -52,10 +52,27 @@ TEST_CASE("a file gives the same bytes from the cache and from the disk") {
   std::ofstream{values_folder_in(home.path) + "/07.values"}.close();
   CHECK(disk->list() == std::vector<uint64_t>{7});
   CHECK_THROWS_AS(disk->create(7), std::system_error);
-  CHECK_FALSE(file->has_lost_its_name());
+  CHECK_FALSE(file->is_lost());
   disk->remove(7);
-  CHECK(file->has_lost_its_name());
+  CHECK(file->is_lost());
   CHECK(text_at(*file, 4090, 6) == "across");
+}
+
+TEST_CASE("a file that somebody has shortened is lost") {
+  data_directory home;
+  auto disk = member_disk(home.path);
+  auto written = disk->create(1);
+  written->write(0, raft::as_bytes("some values"));
+  auto opened = disk->open(1);
+  fs::resize_file(opened->name(), 10);
+  CHECK(opened->is_lost());
+  written->write(11, raft::as_bytes("more"));
+  CHECK(written->is_lost());
+  CHECK(opened->is_lost());
+  CHECK(disk->cut_files() == 2);
+  fs::resize_file(opened->name(), 12);
+  CHECK(written->is_lost());
+  CHECK(disk->cut_files() == 3);
 }
 
 TEST_CASE("a member leaves another directory at its path alone") {

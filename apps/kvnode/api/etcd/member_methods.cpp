@@ -56,7 +56,7 @@ std::vector<pb::AlarmMember::AlarmType> alarms_of(const server_facts& facts) {
   std::vector<pb::AlarmMember::AlarmType> result;
   if (facts.capacity && facts.capacity->report().is_full())
     result.push_back(pb::AlarmMember::NOSPACE);
-  if (facts.has_diverged())
+  if (!facts.corruption().empty())
     result.push_back(pb::AlarmMember::CORRUPT);
   return result;
 }

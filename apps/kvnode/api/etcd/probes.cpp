@@ -32,7 +32,7 @@ void check_life(call_channel& to, const server_facts&,
 
 void check_state(call_channel&, const server_facts& facts,
                  const check_result& then) {
-  then(facts.has_diverged() ? diverged_text : "");
+  then(facts.corruption());
 }
 
 template <class Mode>

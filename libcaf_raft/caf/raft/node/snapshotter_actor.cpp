@@ -385,7 +385,7 @@ private:
 
   void forget_later() {
     if (!std::exchange(forgets_, true))
-      wake_at(self_, now(self_) + idle_limit, wake{forget_timer});
+      wake_at(self_, now(self_) + timespan{idle_limit} / 6, wake{forget_timer});
   }
 
   /// Frees the disk space of deleted snapshots in small steps.
