@@ -529,18 +529,32 @@ TEST_CASE_FIXTURE(offices, "a sender that was replaced delivers no more") {
   CHECK(of("d").got["c"] == numbers{1});
 }
 
-TEST_CASE_FIXTURE(offices, "a restore by a clock that is behind does not end") {
+TEST_CASE_FIXTURE(offices, "messages go on after a restore by a slow clock") {
   deliver({"a", "b"});
   all.save(node_1, backup).value();
   sim.move_date(node_1 + 3, 1min);
   all.restore(node_1 + 3, backup, {"a", true}).value();
   sim.run_for(10s);
   deliver({"a", "b"});
-  CHECK(!all.restore(node_1, backup, {"a", true}));
-  sim.run_for(1min);
   all.restore(node_1, backup, {"a", true}).value();
   deliver({"a", "b"});
   CHECK(of("b").got["a"] == numbers{1, 2, 2});
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a receiver from a copy of the cluster gets messages") {
+  deliver({"a", "b"});
+  all.save(node_1, backup).value();
+  offices copy{false, 2};
+  copy.all.restore(node_1, backup).value();
+  copy.deliver({"a", "b", 2});
+  copy.all.save(node_1, copy.backup).value();
+  auto text = all.restore(node_1, copy.backup, {"b", true})->in_doubt;
+  CAPTURE(text);
+  for (auto* part : {"after number 1 ", "up to number 3 ", "no longer knows"})
+    CHECK(contains(text, part));
+  deliver({"a", "b"});
+  CHECK(of("b").got["a"] == numbers{1, 2, 3, 2});
 }
 
 TEST_CASE_FIXTURE(offices, "a newer backup after an older one leaves a doubt") {

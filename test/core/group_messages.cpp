@@ -6,6 +6,9 @@
 
 #include <doctest/doctest.h>
 
+#include <random>
+#include <set>
+
 using namespace caf::raft;
 using namespace caf::raft::core;
 
@@ -40,7 +43,7 @@ bool offer(inbox& to, uint64_t number, uint64_t previous,
   op::deliver x{life, at(number), at(previous)};
   if (to.look_up(x))
     return false;
-  to.take(x, life, result);
+  to.take(x, result);
   return true;
 }
 
@@ -55,8 +58,8 @@ TEST_CASE(
   CHECK(!offer(got, 3, 2));
   CHECK(offer(got, 2, 1));
   CHECK(!offer(got, 2, 0));
-  INFO("a restored sender continues after an older message");
-  CHECK(offer(got, 100, 1));
+  INFO("a restored receiver continues after the messages that it has lost");
+  CHECK(offer(got, 100, 0));
 }
 
 TEST_CASE("a receiver keeps a receipt until the sender has settled it") {
@@ -159,43 +162,141 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
   struct row {
     channel_progress sent;
     inbox_progress got;
-    bool is_of_former_life;
     std::string_view words;
   };
   for (auto& x :
-       {row{{at(5), at(5), at(2)}, {at(2)}, true, ""},
-        row{{at(5), at(5), at(2)}, {at(5)}, true, ""},
-        row{{at(9), at(5), at(2)}, {at(6)}, true, "no longer knows"},
-        row{{at(9), at(5), at(2)}, {at(6)}, false, ""},
-        row{{at(5), {}, at(4)}, {at(3)}, false, "are lost"},
-        row{{at(5), {}, at(2), at(5)}, {at(3)}, false, "got them back"},
-        row{{at(5), {}, at(2), at(5)}, {at(2)}, false, ""},
-        row{{at(5), at(5), at(2)}, {at(5), at(3)}, true, "refused"},
-        row{{at(5), at(5), at(2)}, {at(5), {}, at(4)}, true, "returned"},
-        row{{at(5), at(5), at(2)}, {at(5), {}, at(3)}, true, ""}}) {
+       {row{{at(1), at(5), at(2)}, {at(1), at(2)}, ""},
+        row{{at(1), at(5), at(2)}, {at(1), at(5)}, ""},
+        row{{at(1), at(5), at(2)}, {at(1), at(6)}, "no longer knows"},
+        row{{}, {at(4), at(6)}, "after number 3 (entry 3) up to number 6 "},
+        row{{at(1), at(5), at(4)}, {at(1), at(3)}, "are lost"},
+        row{{at(2), at(5), at(4)},
+            {},
+            "after number 1 (entry 1) up to number 4 "},
+        row{{at(1), at(5), at(2), at(5)}, {at(1), at(3)}, "got them back"},
+        row{{at(1), at(5), at(2), at(5)}, {at(1), at(2)}, ""},
+        row{{at(1), at(5), at(2)}, {at(1), at(5), at(3)}, "refused"},
+        row{{at(1), at(5), at(2)}, {at(1), at(5), {}, at(4)}, "returned"},
+        row{{at(1), at(5), at(2)}, {at(1), at(5), {}, at(3)}, ""}}) {
     CAPTURE(x.words);
     std::map<group_address, summarized_group> all;
     auto got = x.got;
     got.address = hash_of("a");
-    got.life = x.is_of_former_life ? life : life + 1;
-    all["a"] = {{life, {}, {{"b", x.sent}}, {}, life + 1, {{"b", at(3)}}}};
-    all["b"] = {{{}, {}, {}, {{life, got}}}, true};
+    all["a"].messages.sent["b"][life] = {x.sent, at(3)};
+    all["b"].messages.received[life] = got;
+    all["b"].is_restored = true;
     auto found = messages_in_doubt(all);
     REQUIRE(found.size() == (x.words.empty() ? 0 : 1));
     CHECK((found.empty() || found[0].find(x.words) != std::string::npos));
   }
 }
 
-TEST_CASE_FIXTURE(sender_fixture,
-                  "a receiver notices where its sender was restored") {
-  auto id = send(1);
-  sent.add(life + 1, index_t{100}, "north", {});
-  auto batch = sent.next_batch(life + 1, id).value();
-  inbox got;
-  for (auto& x : batch.messages) {
-    op::deliver next{life, x.position, {}};
-    REQUIRE(!got.look_up(next));
-    got.take(next, life + 1, {});
+namespace {
+
+/// A sender and a receiver that go back to any earlier states of theirs. Each message has an
+/// entry of its own, and a life may begin below those before it.
+class restored_pair {
+public:
+  explicit restored_pair(uint64_t seed) : rng_(seed) {
+    begin_life();
   }
-  CHECK(got.all().at(life).progress.without_gap_from.entry == index_t{100});
+
+  void take_step() {
+    switch (rng_() % 8) {
+      case 0:
+        backups_.emplace_back(from_, to_);
+        return;
+      case 1:
+        from_ = backups_[rng_() % backups_.size()].first;
+        begin_life();
+        return note_doubts();
+      case 2:
+        to_ = backups_[rng_() % backups_.size()].second;
+        return note_doubts();
+      case 3:
+      case 4:
+        return deliver(rng_() % 2 == 0);
+      default:
+        from_.messages.sent.add(life_, ++entry_, "b", {});
+        from_.entries.insert(entry_.value);
+    }
+  }
+
+  /// The messages that only one side has in the end, and that no restore has named.
+  size_t count_silent_differences() {
+    while (from_.messages.sent.backlog("b") > 0)
+      deliver(true);
+    std::vector<uint64_t> differences;
+    std::ranges::set_symmetric_difference(from_.entries, to_.entries,
+                                          std::back_inserter(differences));
+    return std::ranges::count_if(differences, [this](auto x) {
+      return !named_.contains(x);
+    });
+  }
+
+private:
+  struct side {
+    group_messages messages;
+    std::set<uint64_t> entries;
+  };
+
+  void begin_life() {
+    ++life_;
+    entry_ = index_t{(rng_() % 100 * 100 + life_.value) * 100};
+  }
+
+  void deliver(bool settles) {
+    constexpr channel_id id{1};
+    auto& sent = from_.messages.sent;
+    sent.route(life_, {id, {}, north});
+    auto batch = sent.next_batch(life_, id);
+    if (!batch)
+      return;
+    std::vector<receipt> receipts(1 + rng_() % batch->messages.size());
+    for (size_t i = 0; i < receipts.size(); ++i) {
+      auto payload = delivery_of({hash_of("a")}, *batch, i, false);
+      auto x = std::get<op::deliver>(decode_operation(payload).value().what);
+      if (auto known = to_.messages.received.look_up(x)) {
+        receipts[i] = *known;
+      } else {
+        to_.messages.received.take(x, {});
+        REQUIRE(to_.entries.insert(x.position.entry.value).second);
+      }
+    }
+    if (settles)
+      sent.settle(life_, settle_delivered(*batch, receipts).rest.value());
+  }
+
+  void note_doubts() {
+    std::map<group_address, summarized_group> all;
+    all["a"] = {summary_of(from_.messages), true};
+    all["b"] = {summary_of(to_.messages), true};
+    for (auto& text : messages_in_doubt(all)) {
+      auto after = std::stoull(text.substr(text.find("(entry") + 6));
+      auto last = std::stoull(text.substr(text.rfind("(entry") + 6));
+      REQUIRE(last - after < 100);
+      while (after < last)
+        named_.insert(++after);
+    }
+  }
+
+  std::mt19937_64 rng_;
+  group_life life_;
+  index_t entry_;
+  side from_;
+  side to_;
+  std::vector<std::pair<side, side>> backups_{1};
+  std::set<uint64_t> named_;
+};
+
+} // namespace
+
+TEST_CASE("any sequence of restores names each message that it undoes") {
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
+    CAPTURE(seed);
+    restored_pair groups{seed};
+    for (auto i = 0; i < 60; ++i)
+      groups.take_step();
+    REQUIRE(groups.count_silent_differences() == 0);
+  }
 }

@@ -151,13 +151,6 @@ message_routing::find_doubts(std::set<std::string> restored) {
         "Group {} has not answered, so its messages are not checked.",
         to_string(x.first)));
   }
-  if (auto sender = sender_that_repeats(groups))
-    co_return failure{
-      errc::rejected,
-      fmt::format("group {} was restored before, by a clock that was ahead of "
-                  "this node's. Its messages wait. Restore it again "
-                  "with --replace when this clock has passed that time",
-                  to_string(*sender))};
   if (state.has_removed && restored.size() < groups.size())
     result.emplace_back("If groups were removed after the restored state was "
                         "saved, their messages are not checked.");

@@ -13,16 +13,14 @@ namespace caf::raft {
 /// Identifies a group from its creation or restore until its removal or replacement.
 using group_life = number<struct group_life_tag>;
 
-/// Identifies a sender across restores: the life in which it has first sent a message.
-using sender_id = group_life;
-
 /// Identifies the queue of one sender for one receiver. The sender never uses it again.
 using channel_id = number<struct channel_tag>;
 
 /// Identifies a backup.
 using cut_id = number<struct cut_tag>;
 
-/// Orders the messages of a channel. A restored sender repeats numbers, but no index.
+/// Orders the messages that a group has sent to one receiver in one life. Positions of
+/// different lives say nothing about each other.
 struct channel_position {
   /// The sender's entry that has sent the message.
   index_t entry{};
@@ -64,7 +62,8 @@ namespace op {
 
 /// At a receiver: applies the command if it is the next one of its sender.
 struct deliver {
-  sender_id sender;
+  /// The life in which the message was sent. A later life may deliver it.
+  group_life sender;
   channel_position position;
   /// None if the sender has settled all earlier messages.
   channel_position previous;

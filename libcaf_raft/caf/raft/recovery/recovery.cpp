@@ -43,8 +43,8 @@ result_of<std::vector<first_state>> replay_all(examination& from,
 std::string doubts_among(const std::vector<first_state>& states) {
   std::map<core::group_address, core::summarized_group> groups;
   for (auto& x : states)
-    groups[x.group] = {
-      summary_of(core::load_ledger(x.ledger).value().messages, {}, {}), true};
+    groups[x.group] = {summary_of(core::load_ledger(x.ledger).value().messages),
+                       true};
   std::string result;
   for (auto& line : messages_in_doubt(groups))
     result += line + "\n";

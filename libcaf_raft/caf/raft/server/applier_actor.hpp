@@ -216,7 +216,6 @@ private:
   /// Null until something has waited; most machines have no disk.
   std::unique_ptr<disk_waits> waits_;
 
-  cluster_id cluster_;
   group_life life_;
   /// The entry that is being applied; none between entries.
   index_t sending_entry_;

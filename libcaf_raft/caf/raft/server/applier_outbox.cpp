@@ -71,7 +71,7 @@ void applier_state::hand_out_batches() {
 outbox_counts applier_state::count_messages() const {
   auto& all = ledger_.messages;
   auto& total = all.sent.total();
-  return {.has_sent = static_cast<bool>(all.sent.sender()),
+  return {.has_sent = all.sent.has_sent(),
           .has_exchanged = all.has_exchanged(),
           .is_held = all.is_held(life_),
           .messages = total.messages,
@@ -105,7 +105,7 @@ void applier_state::apply(const op::deliver& x, operation_call& call) {
         && answer.size() <= in_machine::max_message_answer_bytes)
       result = {kind::answered, std::move(answer)};
   }
-  all.received.take(x, core::life_of(cluster_, x.from.id), result);
+  all.received.take(x, result);
   call.result.answer = encode_receipt(std::move(result));
 }
 
@@ -177,7 +177,7 @@ void applier_state::apply(const op::summarize&, operation_call& call) {
   for (auto x : core::items_in<named_sender>(call.items))
     all.restored[x.address] = std::max(all.restored[x.address], x.id);
   all.sent.forget_routes(all.restored);
-  call.result.answer = encode_summary(summary_of(all, life_, call.entry.index));
+  call.result.answer = encode_summary(summary_of(all));
 }
 
 } // namespace caf::raft

@@ -53,7 +53,6 @@ void applier_state::on(const start_applying& msg) {
   applied_ = msg.last;
   members_ = msg.members;
   log_end_ = msg.log_end;
-  cluster_ = msg.cluster;
   life_ = core::life_of(msg.cluster, env_.group);
   if (!msg.snapshot)
     return start();
@@ -214,7 +213,6 @@ applier_state::replay(offline::stopped_member& from,
   auto is_checkpoint = from.with_checkpoint.contains(env_.group);
   if (known_to_machine_ && !is_checkpoint)
     fail("cannot recover", "the state machine is not empty");
-  cluster_ = from.cluster;
   life_ = core::life_of(from.cluster, env_.group);
   snapshot_head head{stored.snapshot, nullptr, index_t{}};
   head.is_checkpoint = is_checkpoint;

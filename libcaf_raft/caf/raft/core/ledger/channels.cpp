@@ -33,8 +33,6 @@ uint64_t hash_of(const group_address& x) {
 channel_id channels::add(group_life life, index_t entry,
                          const group_address& to,
                          in_machine::outgoing_message x) {
-  if (!sender_)
-    sender_ = life;
   auto overflows = total_.full > 0 && is_full(to);
   auto& id = index_of(overflows)[to];
   if (!id) {
@@ -42,17 +40,15 @@ channel_id channels::add(group_life life, index_t entry,
     all_[id] = {to, overflows};
   }
   auto& queue = all_.at(id);
-  auto& sent = queue.progress.sent;
-  if (std::exchange(queue.sent_in, life) != life && sent.entry) {
-    queue.progress.inherited = sent;
-    // Shows the receiver a gap: a newer backup may have other messages from here on.
-    ++sent.number;
-  }
-  sent = {entry, sent.number + 1};
+  channel_position position{entry, ++queue.last_number};
+  auto& progress = queue.progress[life];
+  if (!progress.first.entry)
+    progress.first = position;
+  progress.sent = position;
   queue.size_in_bytes += x.command.size();
   total_.size_in_bytes += x.command.size();
   ++total_.messages;
-  queue.messages.push_back({sent, std::move(x)});
+  queue.messages.push_back({life, position, std::move(x)});
   total_.full += has_no_room(queue) ? 1 : 0;
   return id;
 }
@@ -99,7 +95,10 @@ bool channels::settle(group_life life, const settled_range& x) {
   if (route_in(life, queue) != x.route)
     return false;
   total_.full -= has_no_room(queue) ? 1 : 0;
-  while (!messages.empty() && messages.front().position <= x.last) {
+  auto& progress = queue.progress.at(messages.front().sent_in);
+  // By their numbers: the messages of a later life may have lower entries.
+  while (!messages.empty()
+         && messages.front().position.number <= x.last.number) {
     auto size = messages.front().content.command.size();
     queue.size_in_bytes -= size;
     total_.size_in_bytes -= size;
@@ -107,7 +106,6 @@ bool channels::settle(group_life life, const settled_range& x) {
     messages.pop_front();
   }
   total_.full += has_no_room(queue) ? 1 : 0;
-  auto& progress = queue.progress;
   (x.is_returned != 0 ? progress.returned : progress.acknowledged) = x.last;
   if (messages.empty() && !queue.route) {
     index_of(queue.is_overflow).erase(queue.to);
@@ -122,7 +120,7 @@ std::optional<message_batch> channels::next_batch(group_life life,
   if (i == all_.end() || i->second.messages.empty())
     return std::nullopt;
   auto& queue = i->second;
-  message_batch result{.sender = sender_,
+  message_batch result{.sender = queue.messages.front().sent_in,
                        .channel = id,
                        .to = queue.to,
                        .route = route_in(life, queue),
@@ -133,7 +131,7 @@ std::optional<message_batch> channels::next_batch(group_life life,
   size_t answers = 0;
   for (auto& x : queue.messages) {
     if (result.messages.size() == max_batch || size >= max_batch_bytes
-        || answers == max_batch_answers
+        || answers == max_batch_answers || x.sent_in != result.sender
         || !have_same_types(x, queue.messages.front()))
       break;
     size += x.content.command.size();

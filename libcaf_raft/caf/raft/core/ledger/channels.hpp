@@ -35,15 +35,16 @@ using successors = std::map<uint64_t, group_id>;
 
 /// A message in a channel.
 struct queued_message {
+  group_life sent_in{};
   channel_position position{};
   in_machine::outgoing_message content{};
 };
 
-/// How far the messages of one channel have come. Each is the last message of its kind.
+/// How far the messages of one life have come in a channel. Each position but `first` is the
+/// last message of its kind.
 struct channel_progress {
+  channel_position first{};
   channel_position sent{};
-  /// Sent before the sender was last restored.
-  channel_position inherited{};
   /// Applied or refused by the receiver.
   channel_position acknowledged{};
   /// Given back because there was no receiver.
@@ -52,7 +53,8 @@ struct channel_progress {
 
 /// The first messages of a channel, for the leader to deliver.
 struct message_batch {
-  sender_id sender;
+  /// The life in which they were all sent.
+  group_life sender;
   channel_id channel;
   group_address to;
   /// The only group that may get them; none if the channel has no route in this life.
@@ -81,9 +83,8 @@ public:
     /// Counts only in the life `routed_in`: a restore gives the receivers other ids.
     group_id route{};
     group_life routed_in{};
-    /// The life of `progress.sent`.
-    group_life sent_in{};
-    channel_progress progress{};
+    uint64_t last_number = 0;
+    std::map<group_life, channel_progress> progress{};
     std::list<queued_message> messages{};
     uint64_t size_in_bytes = 0;
   };
@@ -111,9 +112,8 @@ public:
 
   bool is_overflow(channel_id id) const;
 
-  /// None before the first message.
-  sender_id sender() const {
-    return sender_;
+  bool has_sent() const {
+    return static_cast<bool>(last_);
   }
 
   const std::map<channel_id, channel>& all() const {
@@ -137,7 +137,7 @@ public:
 
   template <class Archive>
   friend void fields(Archive& ar, channels& x) {
-    ar(x.sender_, x.last_, x.all_, x.total_);
+    ar(x.last_, x.all_, x.total_);
   }
 
 private:
@@ -147,7 +147,6 @@ private:
     return of_overflow ? overflow_by_receiver_ : by_receiver_;
   }
 
-  sender_id sender_;
   channel_id last_;
   std::map<channel_id, channel> all_;
   totals total_;

@@ -49,7 +49,7 @@ struct group_messages {
   }
 
   bool is_used() const {
-    return sent.sender() || has_exchanged() || !holds.empty() || last_cut
+    return sent.has_sent() || has_exchanged() || !holds.empty() || last_cut
            || restored_in;
   }
 };

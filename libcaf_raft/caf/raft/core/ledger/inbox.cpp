@@ -30,20 +30,18 @@ std::optional<receipt> inbox::look_up(const op::deliver& x) {
     auto i = receipts.find(x.position);
     return i == receipts.end() ? receipt{} : i->second;
   }
-  // Not `!=`: a restored sender does not know all messages that have arrived here.
   if (x.previous > progress.taken)
     return receipt{receipt::kind_t::not_yet};
   return std::nullopt;
 }
 
-void inbox::take(const op::deliver& x, group_life of_sender,
-                 const receipt& result) {
+void inbox::take(const op::deliver& x, const receipt& result) {
   auto& [progress, receipts] = all_.at(x.sender);
-  if (of_sender != progress.life
-      || x.position.number != progress.taken.number + 1)
+  if (!progress.first.entry)
+    progress.first = x.position;
+  if (x.position.number != progress.taken.number + 1)
     progress.without_gap_from = x.position;
   progress.taken = x.position;
-  progress.life = of_sender;
   progress.address = x.from.address;
   if (result.kind != receipt::kind_t::applied)
     receipts.emplace_hint(receipts.end(), x.position, result);

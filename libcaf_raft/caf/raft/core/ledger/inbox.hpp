@@ -32,21 +32,21 @@ bytes encode_receipt(receipt x);
 
 receipt decode_receipt(bytes from);
 
-/// How far a receiver has come with the messages of one sender.
+/// How far a receiver has come with the messages that a sender has sent in one life.
 struct inbox_progress {
+  channel_position first{};
   /// The last message that was applied or refused.
   channel_position taken{};
   /// The last refused message whose receipt is forgotten.
   channel_position forgotten_refusal{};
   /// From this message up to `taken`, none was left out.
   channel_position without_gap_from{};
-  /// The sender of `taken`: its life, and the hash of its address.
-  group_life life{};
+  /// As in `named_sender`.
   uint64_t address = 0;
 };
 
-/// What a group remembers of the messages that it has got: for each sender the last one, and
-/// the receipts that the sender may still need. Members may keep different answers.
+/// What a group remembers of the messages that it has got: for each life of a sender the last
+/// one, and the receipts that the sender may still need. Members may keep different answers.
 class inbox {
 public:
   struct sender {
@@ -59,9 +59,9 @@ public:
   /// @returns Nothing if it is the next one. The caller must then `take` it.
   std::optional<receipt> look_up(const op::deliver& x);
 
-  void take(const op::deliver& x, group_life of_sender, const receipt& result);
+  void take(const op::deliver& x, const receipt& result);
 
-  const std::map<sender_id, sender>& all() const {
+  const std::map<group_life, sender>& all() const {
     return all_;
   }
 
@@ -71,7 +71,7 @@ public:
   }
 
 private:
-  std::map<sender_id, sender> all_;
+  std::map<group_life, sender> all_;
 };
 
 } // namespace caf::raft::core

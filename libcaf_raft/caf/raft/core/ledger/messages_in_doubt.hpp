@@ -8,21 +8,21 @@
 
 namespace caf::raft::core {
 
-/// A `group_messages` without the messages. It is sent by its fields.
-struct message_summary {
-  sender_id sender{};
-  cut_id last_cut{};
-  std::map<group_address, channel_progress> sent{};
-  std::map<sender_id, inbox_progress> received{};
-  group_life life{};
-  /// The first message of each channel that has any.
-  std::map<group_address, channel_position> waiting{};
-  /// No waiting or future message of this life has an earlier entry.
-  index_t first_entry{};
+/// The messages that a group has sent to one receiver in one life.
+struct sent_summary {
+  channel_progress progress{};
+  /// The first of them that is not settled, if any.
+  channel_position waiting{};
 };
 
-message_summary summary_of(const group_messages& x, group_life life,
-                           index_t applied);
+/// A `group_messages` without the messages. It is sent by its fields.
+struct message_summary {
+  cut_id last_cut{};
+  std::map<group_address, std::map<group_life, sent_summary>> sent{};
+  std::map<group_life, inbox_progress> received{};
+};
+
+message_summary summary_of(const group_messages& x);
 
 bytes encode_summary(const message_summary& x);
 
@@ -38,10 +38,5 @@ struct summarized_group {
 /// if one of them is restored.
 std::vector<std::string>
 messages_in_doubt(const std::map<group_address, summarized_group>& groups);
-
-/// Returns a restored group whose new messages would be taken for old ones. Its indexes
-/// come from a clock, which was behind that of an earlier restore.
-std::optional<group_address>
-sender_that_repeats(const std::map<group_address, summarized_group>& groups);
 
 } // namespace caf::raft::core
