@@ -2,6 +2,7 @@
 
 #include "caf/raft/all.hpp"
 #include "caf/raft/detail/whole_state.hpp"
+#include "caf/raft/offline/stopped_member.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 
 #include <caf/all.hpp>
@@ -220,6 +221,19 @@ struct node_fixture {
 };
 
 } // namespace
+
+TEST_CASE_FIXTURE(node_fixture, "clusters with the same seed have other ids") {
+  settings.seed = 7;
+  std::set<cluster_id> ids;
+  for (const auto* name : {"/first", "/second"}) {
+    settings.data_dir = path + name;
+    auto self = start();
+    CHECK(write(spawn(*self, 1).value()) == errc::none);
+    CHECK(self->stop(std::chrono::seconds(10)));
+    ids.insert(offline::membership_of(settings.data_dir).value().cluster);
+  }
+  CHECK(ids.size() == 2);
+}
 
 TEST_CASE_FIXTURE(node_fixture, "a group above max_groups is refused") {
   settings.max_groups = 2;

@@ -61,7 +61,8 @@ struct node_settings {
   /// How many groups the directory can hold, including those that are not
   /// running. Only a guard against mistakes: a higher limit costs nothing.
   unsigned max_groups = 1'000'000;
-  /// The seed of all random choices. Zero means a random seed.
+  /// The seed of random choices, such as timeouts. Zero means a random seed. The ids of
+  /// directories and clusters are always random.
   uint64_t seed = 0;
   log_sink log{};
   /// Used instead of `log` if set: also tells which group a line is about.

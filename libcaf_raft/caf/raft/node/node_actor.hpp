@@ -54,7 +54,6 @@ struct node_setup {
   log_actor disk;
   std::shared_ptr<transport> net;
   logger say;
-  /// Must be unpredictable: the cluster id is drawn from it.
   uint64_t seed = 0;
   /// Where the peer actors run.
   placement place = placement::io_thread;

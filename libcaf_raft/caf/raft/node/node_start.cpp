@@ -200,12 +200,12 @@ result_of<done> node::impl::start() {
   // The cluster exists, so this member must not help to bootstrap another.
   cfg.join = cfg.join || *repairs > 0;
   std::random_device device;
-  auto drawn = (uint64_t{device()} << 32) ^ device();
-  // With a fixed seed, too, each repair needs a new incarnation.
-  std::mt19937_64 rng{cfg.seed != 0 ? cfg.seed + (*repairs << 32) : drawn};
+  auto draw = [&] { return (uint64_t{device()} << 32) ^ device(); };
+  // The incarnation never comes from the seed: it tells directories apart, and goes into the
+  // id of a new cluster.
   storage::store_settings disk{.directory = cfg.data_dir,
                                .id = cfg.id,
-                               .incarnation = incarnation_t{rng() | 1},
+                               .incarnation = incarnation_t{draw() | 1},
                                .codec = stored_codec,
                                .map_size = cfg.map_bytes,
                                .reserve_bytes = cfg.reserve_bytes,
@@ -234,7 +234,8 @@ result_of<done> node::impl::start() {
   for (auto& x : storage::list_snapshots(cfg.data_dir))
     stored_groups.insert(x.first);
   warn_of_wildcards(cfg, say);
-  return run(std::move(*store), std::move(*snapshots), *certificate, rng());
+  return run(std::move(*store), std::move(*snapshots), *certificate,
+             cfg.seed != 0 ? cfg.seed : draw());
 }
 
 result_of<done>
