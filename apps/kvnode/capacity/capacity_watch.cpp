@@ -14,7 +14,7 @@ namespace {
 constexpr auto time_of_growth = std::chrono::minutes(5);
 
 /// A replaced snapshot may keep its blocks for a minute, although it has no name any
-/// more. So less space counts only when it has lasted longer.
+/// more. So a loss of that much space counts only when it has lasted longer.
 constexpr auto time_of_shortage = std::chrono::seconds(75);
 
 constexpr auto pause_between_mentions = std::chrono::minutes(1);
@@ -62,6 +62,11 @@ std::vector<raft::finding> capacity_watch::note(raft::time_point now,
     if (x.time + time_of_shortage >= now)
       last_.own.by_disk = std::max(last_.own.by_disk,
                                    data_share(x.values.disk));
+  // Any larger loss counts at once, or writes through other members would fill this disk.
+  auto at_best = disk;
+  at_best.free += last_.store.data_bytes + last_.store.history_bytes
+                  + disk.snapshots;
+  last_.own.by_disk = std::min(last_.own.by_disk, data_share(at_best));
   return news_of({now, last_});
 }
 

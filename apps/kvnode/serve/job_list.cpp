@@ -187,10 +187,12 @@ job report_unwritten_values(const member_parts& member) {
   };
   result.reports.findings = [problem](const raft::status& x, auto& to) {
     if (auto why = problem(); !why.empty() && x.trouble.empty())
-      to.push_back({"disk_full", raft::log_level::error,
-                    "This member cannot store new values: " + why + ".",
-                    "Free space on the disk of the data directory. The member "
-                    "then continues by itself."});
+      to.push_back(
+        {"disk_full", raft::log_level::error,
+         "This member cannot store new values: " + why + ".",
+         "Free space on the disk of the data directory. The member "
+         "then continues by itself. If you delete keys to make room, write an "
+         "empty value afterwards, and compact the history."});
   };
   result.reports.health = [problem](const raft::status&, auto& verdict) {
     if (auto why = problem(); !why.empty() && !verdict)

@@ -11,35 +11,50 @@ namespace kvnode {
 
 namespace {
 
-size_t largest_value(const transaction& x) {
-  size_t result = 0;
+/// The reserve of the disk has room for the smaller writes that are under way.
+constexpr uint64_t least_promised_space = 2 << 10;
+
+struct value_sizes {
+  size_t largest = 0;
+  /// At most, in the log and in the files of values.
+  uint64_t on_disk = 0;
+};
+
+void add_sizes(const transaction& x, size_t max_value, value_sizes& to) {
   for (auto* branch : {&x.success, &x.failure})
     for (auto& part : *branch) {
-      if (auto* put = std::get_if<put_key>(&part))
-        result = std::max(result, put->value.size());
-      else if (auto* nested = std::get_if<transaction>(&part))
-        result = std::max(result, largest_value(*nested));
+      if (auto* put = std::get_if<put_key>(&part)) {
+        to.largest = std::max(to.largest, put->value.size());
+        // A kept value is copied.
+        to.on_disk += put->keeps_value ? max_value : 2 * put->value.size();
+      } else if (auto* nested = std::get_if<transaction>(&part)) {
+        add_sizes(*nested, max_value, to);
+      }
     }
-  return result;
 }
 
 /// An invalid request needs no entry in the log.
+/// @param space Gets `admitted_request::space`.
 store_error refusal_of(const server_facts& facts, const store_rights& client,
-                       const store_request& request) {
-  size_t largest = 0;
+                       const store_request& request,
+                       std::shared_ptr<void>& space) {
+  value_sizes sizes;
   if (auto* x = std::get_if<transaction>(&request)) {
     if (auto error = check(*x, facts.max_parts); error != store_error::none)
       return error;
-    largest = largest_value(*x);
-    if (largest > facts.max_value)
+    add_sizes(*x, facts.max_value, sizes);
+    if (sizes.largest > facts.max_value)
       return store_error::value_too_large;
   }
   if (!may_send(client, request))
     return store_error::denied;
+  if (sizes.on_disk == 0 || !facts.content)
+    return store_error::none;
   // The log may still have room, but a value that cannot be applied would hold up the deletes.
-  if (largest > 0 && facts.content
-      && !facts.content->shared_state()->values->refusal().empty())
+  if (!facts.content->shared_state()->values->admits(sizes.on_disk))
     return store_error::no_space;
+  if (sizes.on_disk >= least_promised_space)
+    space = facts.content->folder()->promise(sizes.on_disk);
   return store_error::none;
 }
 
@@ -60,8 +75,8 @@ bool shorten(const transaction& x, admitted_request& to) {
 admitted_request admit(const server_facts& facts, const store_rights& client,
                        const store_request& request,
                        const request_options& how) {
-  admitted_request result{.refusal = refusal_of(facts, client, request),
-                          .kind = kind_of(request)};
+  admitted_request result{.kind = kind_of(request)};
+  result.refusal = refusal_of(facts, client, request, result.space);
   if (result.refusal != store_error::none)
     return result;
   if (!result.writes()) {

@@ -6,6 +6,7 @@
 #include "kvnode/service/server_facts.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 namespace kvnode {
@@ -35,6 +36,8 @@ struct admitted_request {
   /// If not empty, the request reads only this key. It is not encoded yet, since this
   /// thread may look up the key itself.
   std::string key{};
+  /// Counts the disk space of its values. Keep it until the answer.
+  std::shared_ptr<void> space{};
 
   bool writes() const {
     return kind == raft::request_kind::command;
@@ -42,7 +45,7 @@ struct admitted_request {
 };
 
 /// Checks that a request is valid, within the limits and the rights of its client, and
-/// that all members understand it. Has no side effects.
+/// that all members understand it. Dropping the result leaves no effect.
 admitted_request admit(const server_facts& facts, const store_rights& client,
                        const store_request& request,
                        const request_options& how = {});

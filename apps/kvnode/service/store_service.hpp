@@ -116,8 +116,10 @@ template <class Then>
 void ask_machine_of_store(call_channel& channel, admitted_request x,
                           Then then) {
   channel.ask(x.kind, take_payload(x), x.mode,
-              [form = x.form, then = std::move(then)](
-                const raft::outcome& y) mutable { then(reply_of(y, form)); });
+              [form = x.form, space = std::move(x.space),
+               then = std::move(then)](const raft::outcome& y) mutable {
+                then(reply_of(y, form));
+              });
 }
 
 /// Sends a request that was not refused.

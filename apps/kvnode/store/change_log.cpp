@@ -41,11 +41,14 @@ void change_log::append(std::span<const stored_change> xs) {
   std::lock_guard guard{mutex_};
   for (auto& x : xs) {
     if (end() % group_size == 0)
-      group_bytes_.push_back(0);
+      groups_.emplace_back();
     changes_.push_back(x);
     auto bytes = bounds_.has_history ? bytes_of_change(x) : 0;
-    group_bytes_.back() += bytes;
+    auto of_name = bounds_.has_history ? x.key->name().size() : 0;
+    groups_.back().bytes += bytes;
+    groups_.back().name_bytes += of_name;
     bytes_ += bytes;
+    name_bytes_ += of_name;
   }
   bounds_.newest = std::max(bounds_.newest, xs.back().version->modified());
   newest_.store(bounds_.newest, std::memory_order_release);
@@ -59,9 +62,12 @@ void change_log::compact(version_t revision) {
   auto all_bytes = bytes_ + garbage_bytes_;
   for (auto stop = position_of(revision); begin_ < stop;) {
     if (begin_ % group_size == 0 && begin_ + group_size <= stop) {
-      bytes_ -= group_bytes_[begin_ / group_size - first_ / group_size];
+      auto& group = groups_[begin_ / group_size - first_ / group_size];
+      bytes_ -= group.bytes;
+      name_bytes_ -= group.name_bytes;
       begin_ += group_size;
     } else {
+      name_bytes_ -= at(begin_).key->name().size();
       bytes_ -= bytes_of_change(at(begin_++));
     }
   }
@@ -90,7 +96,7 @@ std::optional<stored_change> change_log::take_garbage(uint64_t kept_bytes) {
   garbage_bytes_ -= std::min(garbage_bytes_, bytes_of_change(result));
   oldest_readable_ = std::max(oldest_readable_, result.version->modified() + 1);
   if (++first_ % group_size == 0)
-    group_bytes_.pop_front();
+    groups_.pop_front();
   return result;
 }
 

@@ -62,6 +62,11 @@ public:
     return bytes_;
   }
 
+  /// Returns the size of the names of all changes. A snapshot has the name with each change.
+  uint64_t name_bytes() const {
+    return name_bytes_;
+  }
+
   /// Shows changes to readers, all at once. Without history, compacts them.
   /// @pre There is at least one.
   void append(std::span<const stored_change> xs);
@@ -95,7 +100,12 @@ public:
        const std::function<bool()>& go_on) const;
 
 private:
-  /// How many changes share a number in `group_bytes_`.
+  struct group_sizes {
+    uint64_t bytes = 0;
+    uint64_t name_bytes = 0;
+  };
+
+  /// How many changes share an element of `groups_`.
   static constexpr uint64_t group_size = 256;
 
   mutable std::mutex mutex_;
@@ -109,10 +119,11 @@ private:
   uint64_t bytes_ = 0;
   /// The same for the changes before `begin_`.
   uint64_t garbage_bytes_ = 0;
+  uint64_t name_bytes_ = 0;
   /// `changes_` has all changes from this revision on.
   version_t oldest_readable_{};
-  /// Lets a compaction subtract from `bytes_` without reading each change.
-  std::deque<uint64_t> group_bytes_;
+  /// Lets a compaction subtract from the sizes without reading each change.
+  std::deque<group_sizes> groups_;
 };
 
 } // namespace kvnode

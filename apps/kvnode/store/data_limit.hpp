@@ -37,7 +37,7 @@ struct cluster_limits {
   uint64_t memory = UINT64_MAX;
   /// The leader's `--history-bytes` counts up to this size.
   uint64_t history = UINT64_MAX;
-  /// The same for the memory of the history.
+  /// The same for the history without its values, in memory and in a checkpoint.
   uint64_t history_memory = UINT64_MAX;
   /// The records in the result of one request.
   uint64_t result = UINT64_MAX;

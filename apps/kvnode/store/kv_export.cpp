@@ -35,8 +35,8 @@ void export_table::end_all() {
 void export_table::count_pinned(const kv_state& state) {
   std::lock_guard guard{mutex_};
   for (auto& [id, x] : open_)
-    if (x->view_ && x->state_.get() == &state)
-      x->count_pinned();
+    if (x->view_)
+      x->count_pinned(state);
 }
 
 // -- kv_export ----------------------------------------------------------------
@@ -74,7 +74,7 @@ raft::result_of<kv_export::piece> kv_export::take() {
 }
 
 value_fetch_ptr kv_export::go_on(const std::shared_ptr<kv_state>& state) {
-  auto is_first = !state_;
+  auto is_first = !state_ && !failure_;
   if (is_first) {
     state_ = state;
     view_ = std::make_unique<kv_view>(state);
@@ -89,11 +89,8 @@ value_fetch_ptr kv_export::go_on(const std::shared_ptr<kv_state>& state) {
   }
   if (!view_ || !next_.content.empty())
     return nullptr;
-  // The export would keep a whole second state.
-  if (state_ != state) {
-    fail("this member has loaded a snapshot of the leader meanwhile");
+  if (fail_if_replaced(*state))
     return nullptr;
-  }
   try {
     next_.is_last = !view_->read(next_.content, limits_.piece_bytes);
   } catch (const raft::in_machine::snapshot_postponed& x) {
@@ -105,7 +102,18 @@ value_fetch_ptr kv_export::go_on(const std::shared_ptr<kv_state>& state) {
   return view_ && !is_first && next_.content.empty() ? view_->fetch() : nullptr;
 }
 
-void kv_export::count_pinned() {
+/// The export would keep a whole second state, with its files.
+bool kv_export::fail_if_replaced(const kv_state& present) {
+  if (state_.get() == &present)
+    return false;
+  fail("this member has loaded a snapshot of the leader meanwhile");
+  state_ = nullptr;
+  return true;
+}
+
+void kv_export::count_pinned(const kv_state& present) {
+  if (fail_if_replaced(present))
+    return;
   auto& history = state_->history;
   for (; counted_ < history.begin(); ++counted_) {
     auto& x = history.at(counted_);

@@ -99,7 +99,9 @@ private:
   friend class export_table;
 
   value_fetch_ptr go_on(const std::shared_ptr<kv_state>& state);
-  void count_pinned();
+  void count_pinned(const kv_state& present);
+
+  bool fail_if_replaced(const kv_state& present);
   void fail(std::string reason);
 
   export_table& table_;

@@ -31,7 +31,8 @@ store_size kv_state::cost_of(const stored_key& key) {
 
 uint64_t kv_state::history_memory() const {
   return (history.end() - history.begin()) * memory_of_change
-         + deleted_.size() * cost_of_key + deleted_name_bytes_;
+         + history.name_bytes() + deleted_.size() * cost_of_key
+         + deleted_name_bytes_;
 }
 
 uint64_t kv_state::spare_memory(uint64_t least) const {

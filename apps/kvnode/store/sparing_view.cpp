@@ -6,7 +6,7 @@ namespace kvnode {
 
 sparing_view::sparing_view(const std::shared_ptr<kv_state>& of)
   : folder_(of->values->folder()),
-    needed_(of->live_bytes() + of->history.bytes()),
+    needed_(of->live_bytes() + of->history.bytes() + of->history.name_bytes()),
     keys_(of) {
   folder_.measure_space();
 }

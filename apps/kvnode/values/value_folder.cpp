@@ -122,6 +122,14 @@ void value_folder::reserve_for(uint64_t checkpoint_bytes,
   // Each command comes here.
   reserve_.store(checkpoint_bytes + spare_files * file,
                  std::memory_order_relaxed);
+  least_free_.store(checkpoint_bytes + file, std::memory_order_relaxed);
+}
+
+std::shared_ptr<void> value_folder::promise(uint64_t bytes) {
+  promised_ += bytes;
+  return {nullptr, [self = shared_from_this(), bytes](void*) {
+            self->promised_ -= bytes;
+          }};
 }
 
 void value_folder::measure_space() {

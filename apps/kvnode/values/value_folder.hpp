@@ -101,6 +101,15 @@ public:
     return free_ < reserve_ + bytes;
   }
 
+  /// Whether a checkpoint and a copy of the cleaner fit beside so many bytes, and beside all
+  /// values that were promised.
+  bool can_promise(uint64_t bytes) const {
+    return free_ >= least_free_ + promised_ + bytes;
+  }
+
+  /// Counts space for values that are under way, as long as the result lives.
+  std::shared_ptr<void> promise(uint64_t bytes);
+
   /// Whether it has less than twice the reserve. All garbage should go then, before writes suffer.
   bool is_tight() const {
     return lacks_space(reserve_);
@@ -157,6 +166,9 @@ private:
   std::atomic<uint64_t> obsolete_bytes_ = 0;
   std::atomic<uint64_t> free_ = UINT64_MAX;
   std::atomic<uint64_t> reserve_ = 0;
+  /// The part of the reserve that no value may take.
+  std::atomic<uint64_t> least_free_ = 0;
+  std::atomic<uint64_t> promised_ = 0;
   std::atomic<bool> expects_checkpoint_ = true;
   std::atomic<bool> lacks_files_ = false;
   std::atomic<bool> uses_missing_files_ = false;

@@ -113,6 +113,7 @@ void value_store::begin_block(uint64_t least_size) {
     recent_.push_back(last_block_);
     recent_bytes_ += capacity;
   }
+  end_of_full_blocks_ = end_;
   // Most stores outside of a member never need a file.
   if (folder_->disk().is_lasting() || end_ > cfg_.recent_bytes)
     writer_->wake();
@@ -308,6 +309,12 @@ std::string value_store::refusal() const {
       && !folder_->awaits_checkpoint())
     return "the disk has no more room than it needs to free old values";
   return result;
+}
+
+bool value_store::admits(uint64_t bytes) const {
+  uint64_t end = end_of_full_blocks_;
+  auto unwritten = end - std::min(end, written_.load());
+  return folder_->can_promise(unwritten + bytes) && refusal().empty();
 }
 
 value_store::troubles value_store::trouble() const {

@@ -130,6 +130,9 @@ public:
   /// Returns why clients must not add values now; empty if they may.
   std::string refusal() const;
 
+  /// Whether a client may take so much more of the disk.
+  bool admits(uint64_t bytes) const;
+
   value_folder& folder() const {
     return *folder_;
   }
@@ -246,6 +249,7 @@ private:
   troubles trouble_;
 
   // These can be read without the mutex.
+  std::atomic<uint64_t> end_of_full_blocks_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<uint64_t> flushed_ = 0;
   /// As the cleaner has last seen them.

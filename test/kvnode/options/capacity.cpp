@@ -180,13 +180,14 @@ TEST_CASE_FIXTURE(watched_member,
 }
 
 TEST_CASE_FIXTURE(watched_member,
-                  "less space counts when it lasts, more at once") {
+                  "only the space of a snapshot is expected back") {
   store.data_bytes = 9 * mib;
+  store.history_bytes = 3 * mib;
   after(1s);
   disk.free = 60 * mib;
   CHECK(after(1min).empty());
   CHECK(watch.max_log_bytes() == 15 * mib);
-  CHECK(watch.report().own.by_disk == 1000 * mib);
+  CHECK(watch.report().own.by_disk == 12 * mib);
   CHECK(watch.report().growth.disk == 99 * mib);
   CHECK(after(1min).starts_with("The disk of this member has 60.0 MiB free"));
   CHECK(watch.report().own.by_disk == 10 * mib);

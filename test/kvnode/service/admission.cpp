@@ -1,6 +1,7 @@
 #include "kvnode/service/admission.hpp"
 
 #include "kvnode/support/fake_channel.hpp"
+#include "kvnode/support/memory_values.hpp"
 
 #include <doctest/doctest.h>
 
@@ -119,4 +120,26 @@ TEST_CASE("a short form is checked like any other request") {
   CHECK(refusal(tenant, read_keys{{"b"}}) == store_error::denied);
   CHECK(refusal({token_role::read}, delete_keys{{"b"}}) == store_error::denied);
   CHECK(refusal({}, put_key{""}) == store_error::key_missing);
+}
+
+TEST_CASE_FIXTURE(served_store, "values under way count for the disk") {
+  memory_values files;
+  files.capacity = 15 << 20;
+  auto folder = std::make_shared<value_folder>(files.mount());
+  facts.content = std::make_shared<kv_content>(0, folder);
+  kv_store machine{facts.content};
+  folder->measure_space();
+  auto send = [&](const put_key& x) {
+    return admit(facts, {}, transaction{.success = {x}});
+  };
+  std::string value(1 << 20, 'x');
+  // Each row ends with a third of the reserve left. New values go to the log, too.
+  for (auto [put, count] : {std::pair{put_key{"a", value}, 5},
+                            {put_key{.key = "a", .keeps_value = true}, 11}}) {
+    std::vector<admitted_request> under_way;
+    for (auto i = 0; i < count; ++i)
+      REQUIRE(under_way.emplace_back(send(put)).refusal == store_error::none);
+    CHECK(send(put).refusal == store_error::no_space);
+    CHECK(send({"a", ""}).refusal == store_error::none);
+  }
 }

@@ -787,3 +787,17 @@ TEST_CASE("a snapshot that pins too much memory is given up") {
   state.history.compact(kv.last + 1);
   CHECK_THROWS_AS(view->read(piece, 1), raft::in_machine::snapshot_postponed);
 }
+
+TEST_CASE("the reserve has room for a checkpoint, however long the names are") {
+  memory_values files;
+  member_process x{files};
+  for (auto i = 0; i < 600; ++i)
+    x.kv.put(std::string(500, 'k'), "");
+  auto size = x.take_checkpoint().size();
+  files.capacity = files.size() + size;
+  x.keep_up();
+  CHECK(x.kv.shared->folder()->lacks_space());
+  x.forget_history();
+  CHECK(x.kv.shared->state()->history.name_bytes() == 500);
+  CHECK_FALSE(x.kv.shared->folder()->lacks_space());
+}
