@@ -297,9 +297,40 @@ TEST_CASE("a member with many damaged values fails every check of health") {
   auto client = servers.client(1);
   for (auto i = 0; i < count; ++i)
     REQUIRE(client.get(fmt::format("/kv/k{}", i)).status == 503);
-  for (const auto* path : {"/health", "/readyz", "/readyz/data_corruption"})
-    CHECK_MESSAGE(client.get(path).status == 503, path);
-  CHECK(mentions(client.post("/v3/maintenance/alarm").body, "CORRUPT"));
+  auto check_unhealthy = [&] {
+    auto probe = servers.client(1);
+    for (const auto* path : {"/health", "/readyz", "/readyz/data_corruption"})
+      CHECK_MESSAGE(probe.get(path).status == 503, path);
+    CHECK(mentions(probe.post("/v3/maintenance/alarm").body, "CORRUPT"));
+  };
+  check_unhealthy();
+  INFO("also after a restart");
+  servers.stop(1);
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "b").body == "other");
+  check_unhealthy();
+  INFO("until the values are intact again");
+  spoil_value(servers, 1, "qrecious");
+  await("health",
+        [&] { return servers.client(1).get("/health").status == 200; });
+}
+
+TEST_CASE("a good file that replaces a damaged one is kept") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  auto file = value_files(servers, 1).at(0);
+  auto copy = servers.data_dir(1) + "-copy";
+  fs::copy_file(file, copy);
+  spoil_value(servers, 1, "precious");
+  servers.start(1);
+  await("the finding", [&] {
+    return mentions(servers.client(1).get("/kv/a").body, "storage_failed");
+  });
+  fs::rename(copy, file);
+  CHECK(servers.stop(1, seconds(90)).code == 0);
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "precious");
 }
 
 TEST_CASE("a recovery takes each value from a directory that has it") {
@@ -418,6 +449,20 @@ TEST_CASE("all values of a shortened file come from the other members") {
   CHECK(status == 0);
   CHECK(mentions(text, "precious"));
   CHECK(mentions(text, "other"));
+}
+
+TEST_CASE("the values of a shortened new file come from the log") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  servers.start(1);
+  overwriter writer{5};
+  writer.write_bytes(servers, 8 << 20);
+  fs::resize_file(servers.data_dir(1) + "/machine-state/2.values", 0);
+  await("the restart", [&] {
+    return mentions(servers.log_of(1), "the log still has these values");
+  });
+  writer.check(servers, 1);
 }
 
 TEST_CASE("a member without a leader replaces a removed file, too") {

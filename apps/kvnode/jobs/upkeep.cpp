@@ -194,6 +194,11 @@ private:
   /// A scrub finds the values that were cut off, which are then repaired as all damage is.
   void check_cut_files(const damage_table& damage) {
     if (auto count = folder_.disk().cut_files(); count > cut_files_) {
+      folder_.check_names();
+      // The next checkpoint would drop the entries that have these values.
+      if (cut_files_ == 0 && !folder_.lacks_listed_files())
+        cfg_.start_again(
+          "a file of values was shortened, and the log still has these values");
       cut_files_ = count;
       scrub_for_cuts_ = upkeep_.scrubs.give();
     }
@@ -220,7 +225,8 @@ private:
   void mend(const damage_table& damage, bool cannot_heal) {
     auto all = damage.all();
     auto news = report_damage(damage, all);
-    look_for_more_damage(!news.empty());
+    look_for_more_damage(!news.empty()
+                         || (all.empty() && damage.has_overflowed()));
     auto before = std::exchange(cannot_mend_, {});
     if (damage.has_overflowed())
       cannot_mend_ = fmt::format("more than {} values are damaged",

@@ -18,6 +18,8 @@ struct upkeep_settings {
   caf::raft::logger log{};
   /// Is called once, with the damage, when this member has to be rebuilt.
   std::function<void(const std::string&)> rebuild{};
+  /// Starts the process again with the same files, for the given reason.
+  std::function<void(const std::string&)> start_again = [](auto&) {};
   /// Returns a key as the log may show it.
   std::function<std::string(std::string_view)> show_key{};
 };

@@ -24,7 +24,7 @@ void add_damage_metrics(const value_damage& values,
   add("kvnode_damage_found_total", "How often they have found new damage.",
       counter, from.found);
   add("kvnode_damaged", "1 while the disk has damage that is not mended.",
-      gauge, from.is_damaged || values.damaged > 0 || values.has_overflowed);
+      gauge, from.is_damaged || values.extent != damage_extent::none);
   add("kvnode_damaged_values",
       "Values that are known to be damaged on the disk.", gauge,
       values.damaged);
@@ -38,17 +38,22 @@ void add_damage_metrics(const value_damage& values,
 
 void add_damage_finding(const value_damage& values,
                         std::vector<raft::finding>& to) {
-  if (values.damaged > 0 || values.has_overflowed)
+  if (values.damaged > 0)
     to.push_back(
       {"values_damaged", raft::log_level::warning,
-       (values.has_overflowed ? "Many" : std::to_string(values.damaged))
+       (values.extent == damage_extent::many ? "Many"
+                                             : std::to_string(values.damaged))
          + " of the values on the disk of this member are damaged. It refuses "
            "reads that need them.",
        "Keep the other members running: it gets the values from them. If you "
-       "have copied or moved its files, put the right ones back and restart "
-       "it. If no member "
-       "has them, write each key that its log names twice, and then compact "
-       "the history."});
+       "have copied or moved its files, stop it, put the right files back, and "
+       "start it. If no member has the values, write each key that its log "
+       "names twice, and then compact the history."});
+  else if (values.extent != damage_extent::none)
+    to.push_back(
+      {"values_damaged", raft::log_level::warning,
+       "This member had damaged values, and has not checked all values since.",
+       "Wait. The check needs a leader, and reads 32 MiB a second."});
   if (damage_so_far().is_damaged)
     to.push_back(
       {"disk_damaged", raft::log_level::warning,
@@ -67,7 +72,7 @@ damage_reporter(const std::function<value_damage()>& values) {
     .metrics = [values](auto&, auto& to) { add_damage_metrics(values(), to); },
     .health =
       [values](auto&, auto& verdict) {
-        if (values().has_overflowed)
+        if (values().extent == damage_extent::many)
           verdict = {"values_damaged",
                      "many values on this member's disk are damaged"};
       }};

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "kvnode/store/damage_table.hpp"
+
 #include <caf/raft/admin/reporter.hpp>
 
 #include <atomic>
@@ -24,7 +26,7 @@ damage_counts& damage_so_far();
 /// As in `damage_table`.
 struct value_damage {
   uint64_t damaged = 0;
-  bool has_overflowed = false;
+  damage_extent extent = damage_extent::none;
   uint64_t repaired = 0;
 };
 

@@ -21,6 +21,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <mutex>
 #include <utility>
 
 namespace kvnode {
@@ -94,21 +95,25 @@ job report_capacity(const member_parts& member) {
             [x = member.facts->capacity] { return x->report(); })};
 }
 
-/// A member applies its log only when it has a leader. Until then, a file has to tell it that
-/// it must not show that log to everyone.
-job remember_users(const member_parts& member) {
-  auto mark = users_mark_in(member.opts.node.data_dir);
-  member.facts->had_users = std::filesystem::exists(mark);
-  auto look = [mark, facts = member.facts,
-               is_marked = member.facts->had_users]() mutable {
-    if (facts->has_users() == is_marked)
+/// Keeps an empty file for the next process exactly while a condition holds.
+job keep_mark(const std::string& mark, const std::function<bool()>& holds) {
+  struct state {
+    std::mutex mutex;
+    bool is_marked = false;
+  };
+  auto known = std::make_shared<state>();
+  std::error_code ignored;
+  known->is_marked = std::filesystem::exists(mark, ignored);
+  auto look = [mark, holds, known] {
+    std::lock_guard guard{known->mutex};
+    if (holds() == known->is_marked)
       return;
     try {
-      if (is_marked)
+      if (known->is_marked)
         std::filesystem::remove(mark);
       else
         write_for_member(mark, "");
-      is_marked = !is_marked;
+      known->is_marked = !known->is_marked;
     } catch (const std::runtime_error&) {
       // The log reports a disk that fails, and the next look tries again.
     }
@@ -116,6 +121,27 @@ job remember_users(const member_parts& member) {
   return {.state = std::make_shared<raft::repeated_task>(
             raft::file_check_interval, look),
           .wind_down = look};
+}
+
+/// A member applies its log only when it has a leader. Until then, a file has to tell it that
+/// it must not show that log to everyone.
+job remember_users(const member_parts& member) {
+  auto mark = users_mark_in(member.opts.node.data_dir);
+  member.facts->had_users = std::filesystem::exists(mark);
+  return keep_mark(mark, [facts = member.facts] { return facts->has_users(); });
+}
+
+/// A start reads no values, so it would take damaged ones for intact.
+template <damage_extent Extent>
+job remember_damage(const member_parts& member) {
+  auto mark = values_folder_in(member.opts.node.data_dir)
+              + (Extent == damage_extent::many ? "/many-damaged" : "/damaged");
+  if (std::error_code ignored; std::filesystem::exists(mark, ignored))
+    member.content->upkeep().inherit(Extent);
+  return keep_mark(mark, [content = member.content] {
+    return content->upkeep().extent_of(content->shared_state()->damage)
+           >= Extent;
+  });
 }
 
 /// The node reports its own certificate.
@@ -165,10 +191,12 @@ job scrub_disk(const member_parts& member) {
                 .repairs = opts.node.repair,
                 .log = {opts.node.log_lines, ""},
                 .rebuild = rebuild,
+                .start_again = start_again,
                 .show_key = [](std::string_view x) { return on_one_line(x); }});
   auto values = [content = member.content] {
     auto state = content->shared_state();
-    return value_damage{state->damage.size(), state->damage.has_overflowed(),
+    return value_damage{state->damage.size(),
+                        content->upkeep().extent_of(state->damage),
                         state->damage.repaired()};
   };
   return {.reports = damage_reporter(values),
@@ -228,6 +256,8 @@ constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, report_unwritten_values},
   {job_start::with_group, report_removed_files},
   {job_start::with_group, remember_users},
+  {job_start::with_group, remember_damage<damage_extent::some>},
+  {job_start::with_group, remember_damage<damage_extent::many>},
   {job_start::when_log_is_read, take_backups},
   {job_start::when_log_is_read, scrub_disk},
   {job_start::when_log_is_read, archive_log},

@@ -51,7 +51,9 @@ auto follow_loading(const options& opts, const kv_content* content) {
 /// files stay as they are.
 void give_up_values(const std::string& data_dir, const std::string& reason) {
   auto stored = raft::offline::membership_of(data_dir);
-  if (stored && stored->newest && stored->newest->voters.size() > 2)
+  if (stored && stored->newest
+      && (stored->newest->voters.size() > 2
+          || std::ranges::count(stored->newest->voters, stored->id) == 0))
     rebuild_member(reason);
   complain("the other members are no majority without this one, so they cannot "
            "replace its values. "

@@ -51,7 +51,10 @@ std::string_view server_facts::corruption() const {
   if (has_diverged())
     return diverged_text;
   auto state = content ? content->shared_state() : nullptr;
-  return state && (state->damage.has_overflowed() || state->damage.blocks_log)
+  return state
+             && (content->upkeep().extent_of(state->damage)
+                   == damage_extent::many
+                 || state->damage.blocks_log)
            ? "values on this member's disk are damaged, and cannot be repaired "
              "one by one"
            : "";

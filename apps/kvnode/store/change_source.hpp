@@ -76,7 +76,8 @@ public:
     bool takes_senders = false;
     /// False until it runs version 4.
     bool expects_values_on_disk = false;
-    /// About the memory that a compaction of all changes would free. Members differ in this.
+    /// About the memory that a compaction of all changes would free, plus the names that these
+    /// changes have in a checkpoint. Members differ in this.
     uint64_t history_memory = 0;
   };
 

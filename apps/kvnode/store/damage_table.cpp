@@ -9,7 +9,7 @@ void damage_table::add(value_name x) {
   if (values_.size() < most_listed)
     values_.insert(std::move(x));
   else if (!values_.contains(x))
-    has_overflowed_ = true;
+    ++unlisted_;
 }
 
 void damage_table::erase(const value_name& x) {
@@ -32,9 +32,21 @@ size_t damage_table::size() const {
   return values_.size();
 }
 
-bool damage_table::has_overflowed() const {
+damage_extent damage_table::extent() const {
   std::lock_guard guard{mutex_};
-  return has_overflowed_;
+  if (unlisted_ > checked_unlisted_)
+    return damage_extent::many;
+  return values_.empty() ? damage_extent::none : damage_extent::some;
+}
+
+uint64_t damage_table::unlisted() const {
+  std::lock_guard guard{mutex_};
+  return unlisted_;
+}
+
+void damage_table::note_checked(uint64_t unlisted) {
+  std::lock_guard guard{mutex_};
+  checked_unlisted_ = unlisted;
 }
 
 uint64_t damage_table::repaired() const {

@@ -21,6 +21,9 @@ struct value_name {
   auto operator<=>(const value_name&) const = default;
 };
 
+/// How many values are damaged. `many` are more than a `damage_table` lists.
+enum class damage_extent : uint8_t { none, some, many };
+
 /// The values of a state that have failed their checksums and are not repaired yet. For any
 /// thread.
 class damage_table {
@@ -38,8 +41,18 @@ public:
 
   size_t size() const;
 
-  /// Whether more than `most_listed` were damaged at once. This lasts as long as the state.
-  bool has_overflowed() const;
+  damage_extent extent() const;
+
+  /// Whether damaged values may be missing from the list.
+  bool has_overflowed() const {
+    return extent() == damage_extent::many;
+  }
+
+  /// Returns how often `add` had no room.
+  uint64_t unlisted() const;
+
+  /// All values were checked after `unlisted` had reached this number.
+  void note_checked(uint64_t unlisted);
 
   /// A command depends on a damaged value. Its repair would come later in the log.
   std::atomic<bool> blocks_log = false;
@@ -50,7 +63,8 @@ public:
 private:
   mutable std::mutex mutex_;
   std::set<value_name> values_;
-  bool has_overflowed_ = false;
+  uint64_t unlisted_ = 0;
+  uint64_t checked_unlisted_ = 0;
   uint64_t repaired_ = 0;
 };
 

@@ -87,7 +87,7 @@ void upkeep_table::check_next(kv_state& state) {
   }
   check_damaged(state);
   if (scrub_.order == 0 && scrubs.given > scrubs.done)
-    scrub_.order = scrubs.given;
+    scrub_ = {.order = scrubs.given, .unlisted = state.damage.unlisted()};
   // Damage that stays must not hold up a scrub.
   checking_bytes_ = 0;
   if (scrub_.order != 0)
@@ -129,9 +129,8 @@ void upkeep_table::scrub_keys(kv_state& state) {
     }
     check(state, key->newest->record(key->name()));
   }
-  scrub_ = {.order = scrub_.order,
-            .has_all_keys = true,
-            .end_of_changes = state.history.end()};
+  scrub_.has_all_keys = true;
+  scrub_.end_of_changes = state.history.end();
 }
 
 void upkeep_table::scrub_history(kv_state& state) {
@@ -139,6 +138,7 @@ void upkeep_table::scrub_history(kv_state& state) {
   next = std::max(next, state.history.begin());
   // Only now, when all values of the pieces before have been judged.
   if (next >= scrub_.end_of_changes) {
+    state.damage.note_checked(scrub_.unlisted);
     scrubs.done = std::exchange(scrub_, {}).order;
     return;
   }
@@ -174,6 +174,8 @@ void upkeep_table::judge_checked(kv_state& state) {
       state.values->heal(value, {content.begin(), content.end()});
       state.damage.erase(name);
     } else if (!is_good) {
+      if (place.on_disk.file)
+        place.on_disk.file->is_damaged = true;
       state.damage.add(name);
       // The page cache, or the store's memory, may also have the last good one.
       raft::bytes cached(value.size);

@@ -2,6 +2,7 @@
 
 #include "kvnode/store/kv_state.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -83,6 +84,20 @@ public:
   /// Returns that of the last order.
   std::string shrink_problem();
 
+  /// Orders a scrub for the damage that an earlier process has known.
+  void inherit(damage_extent x) {
+    scrub_for_inherited_ = x == damage_extent::none ? 0 : scrubs.give();
+    inherited_ = x;
+  }
+
+  /// Returns the known damage of a state, or the inherited damage until that scrub is done.
+  damage_extent extent_of(const damage_table& x) const {
+    // In this order, since the scrub lists the damage before it is done.
+    auto earlier = scrubs.is_done(scrub_for_inherited_) ? damage_extent::none
+                                                        : inherited_.load();
+    return std::max(earlier, x.extent());
+  }
+
   /// To check all values.
   orders scrubs;
   /// To return the space of all garbage to the file system.
@@ -99,6 +114,8 @@ private:
   struct scrub_progress {
     /// Zero if there is no scrub.
     uint64_t order = 0;
+    /// `damage_table::unlisted` at its beginning.
+    uint64_t unlisted = 0;
     bool has_all_keys = false;
     std::string next_key{};
     uint64_t next_change = 0;
@@ -132,6 +149,8 @@ private:
   std::atomic<bool> has_garbage_ = false;
   std::atomic<bool> is_busy_ = false;
   std::atomic<uint64_t> cleaned_order_ = 0;
+  std::atomic<damage_extent> inherited_ = damage_extent::none;
+  std::atomic<uint64_t> scrub_for_inherited_ = 0;
   std::mutex mutex_;
   std::vector<value_copy> copies_;
   std::string shrink_problem_;

@@ -59,6 +59,8 @@ value_reader::read(const kv_state& from, const stored_record& x, bool is_kept,
     return std::nullopt;
   if (!is_intact(x.value, *found)) {
     value_name name{std::string{x.key}, x.modified};
+    if (place.on_disk.file)
+      place.on_disk.file->is_damaged = true;
     from.damage.add(name);
     throw damaged_value{
       (place.memory ? "the memory" : place.on_disk.file->name())

@@ -98,7 +98,8 @@ public:
       path_(std::move(path)),
       file_(fd),
       cuts_(std::move(cuts)),
-      least_size_(real_file::size()) {
+      first_size_(real_file::size()),
+      least_size_(first_size_) {
     // Clients seldom read the neighbors of a value with it.
     if (cuts_)
       posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
@@ -157,16 +158,27 @@ public:
   }
 
   void flush() override {
-    if (cuts_ && fdatasync(file_.fd) != 0)
-      throw_errno("cannot flush " + path_);
+    // The kernel reports a failure to only one of the threads that flush.
+    std::lock_guard guard{flush_mutex_};
+    if (cuts_ && flush_error_ == 0 && fdatasync(file_.fd) != 0)
+      flush_error_ = errno;
+    if (flush_error_ != 0)
+      throw std::system_error{flush_error_, std::generic_category(),
+                              "cannot flush " + path_};
   }
 
   bool is_lost() const override {
     look_for_cut();
-    return cuts_ && (is_cut_ || !is_same_file(file_.fd, path_));
+    return cuts_
+           && (is_cut_ || (!is_same_file(file_.fd, path_) && !was_put_back()));
   }
 
 private:
+  bool was_put_back() const {
+    std::error_code is_missing;
+    return is_damaged && first_size_ > 0 && fs::exists(path_, is_missing);
+  }
+
   void look_for_cut() const {
     uint64_t least = least_size_;
     if (auto found = cuts_ ? size() : least;
@@ -176,7 +188,7 @@ private:
     }
   }
 
-  /// A bad sector gives zeros, so that the page cache cannot hide it.
+  /// A page with a bad sector gives zeros, so that the page cache cannot hide it.
   /// @returns False if the file system cannot do that.
   bool read_directly(uint64_t offset, std::span<std::byte> to) const {
     constexpr uint64_t page = 4096;
@@ -190,11 +202,15 @@ private:
     if (direct.fd < 0 || !buffer)
       return false;
     std::fill_n(buffer.get(), size, std::byte{0});
-    if (pread(direct.fd, buffer.get(), size,
-              static_cast<off_t>(offset - skipped))
-          < 0
-        && errno != EIO)
-      return false;
+    auto fails = [&](uint64_t at, uint64_t length) {
+      return pread(direct.fd, buffer.get() + at, length,
+                   static_cast<off_t>(offset - skipped + at))
+             < 0;
+    };
+    if (fails(0, size))
+      for (uint64_t at = 0; at < size; at += page)
+        if (fails(at, page) && errno != EIO)
+          return false;
     std::copy_n(buffer.get() + skipped, to.size(), to.data());
     return true;
   }
@@ -202,6 +218,10 @@ private:
   std::string path_;
   open_descriptor file_;
   cut_counter cuts_;
+  std::mutex flush_mutex_;
+  int flush_error_ = 0;
+  /// Zero if this process has created the file.
+  uint64_t first_size_;
   mutable std::atomic<uint64_t> least_size_;
   mutable std::atomic<bool> is_cut_ = false;
 };

@@ -4,6 +4,7 @@
 
 #include <caf/raft/bytes.hpp>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -47,13 +48,18 @@ public:
 
   virtual void write(uint64_t offset, raft::bytes_view from) = 0;
 
+  /// After one failure it always fails: the kernel may have dropped what it could not write.
   virtual void flush() = 0;
 
   /// Whether somebody has removed, replaced or shortened the file, so that the next start would
-  /// miss it. A shortened file stays lost when a write makes it longer.
+  /// miss it. A shortened file stays lost when a write makes it longer. A damaged file of an
+  /// earlier process may be replaced: the next start then gets the copy that was put back.
   virtual bool is_lost() const = 0;
 
   const uint64_t number;
+
+  /// One of its values has failed its checksum.
+  mutable std::atomic<bool> is_damaged = false;
 };
 
 using value_file_ptr = std::shared_ptr<value_file>;

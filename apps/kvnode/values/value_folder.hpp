@@ -130,8 +130,12 @@ public:
   /// Looks for the files that a start may need. Each sweep does this, too.
   void check_names();
 
-  /// Whether one of them was missing, so that only this process has its values. Or a file was
-  /// shortened, and it is not known yet which values are gone.
+  /// Whether one of them was lost, so that a start would fail.
+  bool lacks_listed_files() const {
+    return lacks_files_;
+  }
+
+  /// The same, or any file was shortened, and it is not known yet which values are gone.
   bool lacks_files() const {
     return lacks_files_ || disk_->cut_files() > checked_cuts_;
   }
