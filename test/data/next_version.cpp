@@ -86,3 +86,37 @@ TEST_CASE(
   CHECK(loaded.sum == 2);
   CHECK(loaded.resets == 1);
 }
+
+namespace {
+
+struct add_with_bonus {
+  int64_t amount = 0;
+  int64_t bonus = 5;
+};
+
+struct with_bonus {
+  using version = in_machine::version<2, first>;
+  using commands = list<add_with_bonus>;
+  using queries = list<>;
+  static constexpr bool snapshots = true;
+
+  void upgrade(const entry_info&, first&) {
+    // nop
+  }
+
+  int64_t apply(index_t, const add_with_bonus& x) {
+    return sum += x.amount + x.bonus;
+  }
+
+  int64_t sum = 0;
+};
+
+} // namespace
+
+TEST_CASE("a command needs the new version if it sets a new field") {
+  using program = typed_machine<with_bonus>;
+  auto needed = program::runnable().of_command;
+  CHECK(needed(typed_machine<first>::encode_command(add{1})) == 1);
+  CHECK(needed(program::encode_command(add_with_bonus{1})) == 1);
+  CHECK(needed(program::encode_command(add_with_bonus{1, 0})) == 2);
+}

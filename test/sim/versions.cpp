@@ -432,3 +432,14 @@ TEST_CASE_FIXTURE(programs,
   CHECK(ask(first, request_kind::operation, command) == "rejected");
   CHECK(read(second) == "0");
 }
+
+TEST_CASE_FIXTURE(programs, "an old program takes no message for a new one") {
+  op::deliver what{group_life{1}, {index_t{1}, 1}, {}};
+  what.version = 2;
+  auto message = encode_operation({what, new_program::encode_command(add{1})});
+  run<old_program>({first, second, third});
+  CHECK(ask(first, request_kind::operation, message) == "update_pending");
+  run<new_program>({first, second, third});
+  ask(first, request_kind::operation, message);
+  CHECK(read(first) == "2");
+}

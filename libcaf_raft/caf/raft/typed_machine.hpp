@@ -57,6 +57,43 @@ void describe_encoded(type_tree& section) {
   section.parts.back().signature = signature_of<Request>();
 }
 
+/// Returns false if the older type of a request cannot hold this value of the newer type.
+template <class Old, class New>
+bool fits_into([[maybe_unused]] bytes_view encoded) {
+  if constexpr (
+    std::is_same_v<
+      Old, New> || !uses_fields<codec<Old>> || !uses_fields<codec<New>>) {
+    return true;
+  } else {
+    auto encode = [](auto& x) {
+      field_writer out;
+      out(x);
+      return out.take();
+    };
+    New sent{};
+    Old applied{};
+    New kept{};
+    return from_fields(encoded, sent) && from_fields(encoded, applied)
+           && from_fields(encode(applied), kept)
+           && encode(kept) == encode(sent);
+  }
+}
+
+/// Returns whether an older version knows a request of a newer one, with all that it says.
+/// @pre The request is not empty.
+template <class Olds, class News>
+bool means_the_same(bytes_view request, Olds, News) {
+  auto fits = [&]<size_t... Is>(std::index_sequence<Is...>) {
+    return ((request.front() == std::byte{Is}
+             && fits_into<typename Olds::template at<Is>,
+                          typename News::template at<Is>>(request.subspan(1)))
+            || ...);
+  };
+  return is_decoded([&] {
+    return fits(std::make_index_sequence<std::min(Olds::size, News::size)>{});
+  });
+}
+
 /// In place of the previous version of a state machine that has none.
 struct no_previous {
   explicit operator bool() const {
@@ -381,9 +418,11 @@ private:
   template <bool IsCommand>
   static uint64_t version_of_request([[maybe_unused]] bytes_view encoded) {
     if constexpr (has_previous) {
-      auto known = IsCommand ? previous_type::commands::size
-                             : previous_type::queries::size;
-      if (encoded.empty() || std::to_integer<size_t>(encoded.front()) < known)
+      using known
+        = std::conditional_t<IsCommand, typename previous_type::commands,
+                             typename previous_type::queries>;
+      using own = std::conditional_t<IsCommand, commands, queries>;
+      if (encoded.empty() || detail::means_the_same(encoded, known{}, own{}))
         return previous_type::template version_of_request<IsCommand>(encoded);
     }
     return number;

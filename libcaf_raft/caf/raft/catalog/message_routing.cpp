@@ -54,7 +54,8 @@ message_routing::receiver_for(const find_receiver& request) {
   if (!types_ && node.cfg.groups.check_types)
     types_ = std::make_shared<std::string>(node.types.describe_requests());
   return message_receiver{found.id, members_.handles_of(found).client, types_,
-                          node.types.requests.can_decode_command};
+                          node.types.requests.can_decode_command,
+                          node.types.versions.of_command};
 }
 
 // -- restores -----------------------------------------------------------------

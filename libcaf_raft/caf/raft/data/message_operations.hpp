@@ -69,6 +69,9 @@ struct deliver {
   channel_position previous;
   delivery_mode mode = delivery_mode::apply;
   named_sender from{};
+  /// The receiver's state machine must run this version or a later one. An older program
+  /// would not notice that the command has a new field.
+  uint64_t version = 0;
 };
 
 /// At a sender: lets the messages of a channel go to this group, and to no other.

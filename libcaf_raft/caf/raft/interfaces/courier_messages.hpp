@@ -30,6 +30,8 @@ struct message_receiver {
   std::shared_ptr<const std::string> types{};
   /// May be null.
   bool (*can_decode)(bytes_view command) = nullptr;
+  /// As `in_machine::versions::of_command`.
+  uint64_t (*version_of)(bytes_view command) = nullptr;
 };
 
 /// The answer to `find_receiver`.

@@ -146,7 +146,8 @@ server_actor node_runtime::add_group(group_settings cfg) {
   message_receiver receiver{.id = cfg.group,
                             .types
                             = std::make_shared<std::string>(setup->types),
-                            .can_decode = cfg.machine->test_of_commands()};
+                            .can_decode = cfg.machine->test_of_commands(),
+                            .version_of = setup->versions.of_command};
   // The factory must be copyable, a unique_ptr is not.
   auto machine
     = std::make_shared<decltype(cfg.machine)>(std::move(cfg.machine));

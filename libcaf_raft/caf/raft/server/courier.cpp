@@ -215,15 +215,18 @@ void courier::deliver(trip& x, known_receiver& to) {
   submit_batch all{{}, server()};
   all.requests.reserve(messages.size());
   for (size_t i = 0; i < messages.size(); ++i) {
+    auto& command = messages[i].content.command;
     // A command that it cannot decode would stop the receiver.
-    if (!refuses && to.can_decode != nullptr
-        && !to.can_decode(messages[i].content.command))
+    if (!refuses && to.can_decode != nullptr && !to.can_decode(command))
       break;
-    all.requests.push_back({.id = x.id + i,
-                            .kind = request_kind::operation,
-                            .payload = delivery_of(me_, x.batch, i, refuses),
-                            .time_left = env_.cfg.request_timeout,
-                            .source = env_.group.value});
+    auto version = refuses || to.version_of == nullptr ? 0
+                                                       : to.version_of(command);
+    all.requests.push_back(
+      {.id = x.id + i,
+       .kind = request_kind::operation,
+       .payload = delivery_of(me_, x.batch, i, refuses, version),
+       .time_left = env_.cfg.request_timeout,
+       .source = env_.group.value});
   }
   if (all.requests.empty())
     return fail(x, "its state machine in this program does not know the "

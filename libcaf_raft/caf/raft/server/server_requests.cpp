@@ -28,9 +28,10 @@ core::new_request work_of(Request& x, uint64_t source) {
           .mode = x.mode};
 }
 
-bool is_delivery(bytes_view payload) {
+std::optional<op::deliver> delivery_in(bytes_view payload) {
   auto x = decode_operation(payload);
-  return x && std::holds_alternative<op::deliver>(x->what);
+  auto* found = x ? std::get_if<op::deliver>(&x->what) : nullptr;
+  return found != nullptr ? std::optional{*found} : std::nullopt;
 }
 
 } // namespace
@@ -105,7 +106,11 @@ void server_state::accept(waiting_clients::client from, timespan time_left,
   else if (x.is_operation && !is_client_operation(x.payload)
            && !is_message_operation(x.payload))
     open_.refuse(x, errc::invalid_argument);
-  else if (x.is_operation && outbox_.is_held && is_delivery(x.payload))
+  else if (auto message = x.is_operation ? delivery_in(x.payload)
+                                         : std::nullopt;
+           message && message->version > versions_.running())
+    open_.refuse(x, errc::update_pending);
+  else if (message && outbox_.is_held)
     // The applier would refuse it, too. This only saves the entry.
     clients_.answer({{.code = errc::rejected,
                       .client = x.client,

@@ -31,10 +31,11 @@ void add_notice(settlement& to, uint8_t place, const in_machine::notice& x) {
 } // namespace
 
 bytes delivery_of(named_sender from, const message_batch& batch, size_t place,
-                  bool refuses) {
+                  bool refuses, uint64_t version) {
   auto& x = batch.messages[place];
   op::deliver what{batch.sender, x.position, {}};
   what.from = from;
+  what.version = version;
   if (place > 0)
     what.previous = batch.messages[place - 1].position;
   if (refuses)

@@ -13,7 +13,7 @@ namespace caf::raft::core {
 /// @param refuses The receiver cannot take it. An earlier leader may have judged otherwise,
 ///                so the receiver's log has to decide this, too.
 bytes delivery_of(named_sender from, const message_batch& batch, size_t place,
-                  bool refuses);
+                  bool refuses, uint64_t version = 0);
 
 /// What the sender commits after a batch.
 struct settlement {
