@@ -508,6 +508,10 @@ TEST_CASE_FIXTURE(offices,
                  "not checked"));
   deliver({"a", "c"});
   CHECK(of("a").reasons == std::vector{delivery_failure::removed});
+  INFO("also if no other group is left");
+  all.ask(node_1, in_catalog::remove{"a"}).value();
+  CHECK(contains(all.restore(node_1, backup, {"b", true})->in_doubt,
+                 "not checked"));
 }
 
 TEST_CASE_FIXTURE(offices, "a sender that was replaced delivers no more") {

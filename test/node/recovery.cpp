@@ -3,6 +3,7 @@
 #include "caf/raft/recovery.hpp"
 
 #include "caf/raft/all.hpp"
+#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/testing/sample_store.hpp"
 #include "fixtures/scratch_directory.hpp"
@@ -145,6 +146,21 @@ TEST_CASE("a new cluster begins above all earlier ones") {
   cfg.known = {};
   cfg.now = {};
   CHECK(!first_entry(cfg));
+}
+
+TEST_CASE("a new cluster names the messages that only one group has") {
+  core::ledger receiver;
+  receiver.is_used = true;
+  op::deliver message{group_life{1}, {index_t{5}, 1}, {}};
+  message.from.address = core::hash_of(one);
+  receiver.messages.received.look_up(message);
+  receiver.messages.received.take(message, {});
+  scratch_directory directory;
+  auto made = found_cluster(
+    alone_in(directory.path),
+    {{one, make_store()},
+     {.group = one + 1, .machine = make_store(), .ledger = save(receiver)}});
+  CHECK(made.value().in_doubt.starts_with("The messages from 1 to 2 "));
 }
 
 TEST_CASE("a new cluster replaces no data, and a failure leaves none") {

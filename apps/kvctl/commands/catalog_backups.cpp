@@ -174,9 +174,11 @@ command_result restore_groups(const std::string& path,
   if (!result->restored.empty())
     env.warn("each group has only one copy until its move has ended: see kvctl "
              "catalog");
-  return report_groups({{"restored", result->restored.size()},
-                        {"kept", result->kept.size()}},
-                       result->left_out, opts, env);
+  json report{{"restored", result->restored.size()},
+              {"kept", result->kept.size()}};
+  if (opts.json)
+    report["in_doubt"] = result->in_doubt;
+  return report_groups(std::move(report), result->left_out, opts, env);
 }
 
 template <auto Run>

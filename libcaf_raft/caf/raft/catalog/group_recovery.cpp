@@ -239,6 +239,7 @@ task<result_of<std::string>> group_restorer::replace(record x, index_t last) {
   end_restore closing;
   opening.names.insert(x.name);
   closing.names = opening.replaced = opening.names;
+  closing.only = x.name;
   auto ok = co_await routing_.begin(opening);
   if (ok)
     ok = co_await check_unchanged(x, last);

@@ -98,7 +98,7 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
     co_return std::string{};
   result_of<std::vector<std::string>> doubts = std::vector<std::string>{};
   if (!restored.empty())
-    doubts = co_await find_doubts(restored);
+    doubts = co_await find_doubts(restored, request.only.empty());
   if (!doubts)
     co_return doubts.error();
   std::string result;
@@ -120,7 +120,8 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
 }
 
 task<result_of<std::vector<std::string>>>
-message_routing::find_doubts(std::set<std::string> restored) {
+message_routing::find_doubts(std::set<std::string> restored,
+                             bool is_whole_backup) {
   auto& state = catalog_.state;
   bytes successors;
   for (auto& name : restored) {
@@ -152,7 +153,8 @@ message_routing::find_doubts(std::set<std::string> restored) {
         "Group {} has not answered, so its messages are not checked.",
         to_string(x.first)));
   }
-  if (state.has_removed && restored.size() < groups.size())
+  if (state.has_removed
+      && (!is_whole_backup || restored.size() < groups.size()))
     result.emplace_back("If groups were removed after the restored state was "
                         "saved, their messages are not checked.");
   std::ranges::move(messages_in_doubt(groups), std::back_inserter(result));

@@ -25,7 +25,7 @@ public:
 private:
   result_of<message_receiver> receiver_for(const find_receiver& request);
   task<result_of<std::vector<std::string>>>
-  find_doubts(std::set<std::string> restored);
+  find_doubts(std::set<std::string> restored, bool is_whole_backup);
 
   catalog_copy& catalog_;
   local_members& members_;

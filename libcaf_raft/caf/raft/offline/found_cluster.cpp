@@ -1,5 +1,7 @@
 #include "caf/raft/offline/found_cluster.hpp"
 
+#include "caf/raft/core/ledger/ledger.hpp"
+#include "caf/raft/core/ledger/messages_in_doubt.hpp"
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/offline/first_snapshots.hpp"
 #include "caf/raft/offline/stored_codec.hpp"
@@ -72,6 +74,17 @@ void give_to_owner_of(const path& directory, const path& files) {
   std::ignore = chown((directory / "LOCK").c_str(), info.st_uid, info.st_gid);
 }
 
+std::string doubts_among(const std::vector<first_state>& states) {
+  std::map<core::group_address, core::summarized_group> groups;
+  for (auto& x : states)
+    groups[x.group] = {summary_of(core::load_ledger(x.ledger).value().messages),
+                       true};
+  std::string result;
+  for (auto& line : messages_in_doubt(groups))
+    result += line + "\n";
+  return result;
+}
+
 } // namespace
 
 result_of<entry_id> first_entry(const first_member& cfg) {
@@ -122,6 +135,7 @@ found_cluster_as(cluster_id id, const first_member& cfg,
     for (auto& x : directory_iterator{unfinished})
       remove_all(x);
     write_directory(unfinished, cfg, result, groups);
+    result.in_doubt = doubts_among(groups);
     if (cfg.on_written)
       cfg.on_written(unfinished);
     give_to_owner_of(directory, unfinished);

@@ -51,7 +51,7 @@ struct founded_cluster {
   entry_id first;
   /// Where the former data of the directory is; empty if there was none.
   std::string set_aside;
-  /// After `recover`: a line for each range of messages between groups that only the sender
+  /// A line for each range of messages between groups that only the sender
   /// or only the receiver has kept.
   std::string in_doubt{};
 

@@ -1,7 +1,5 @@
 #include "caf/raft/recovery.hpp"
 
-#include "caf/raft/core/ledger/ledger.hpp"
-#include "caf/raft/core/ledger/messages_in_doubt.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/storage/directory.hpp"
@@ -38,17 +36,6 @@ result_of<std::vector<first_state>> replay_all(examination& from,
       result.push_back(replay_group(from, x, groups));
     return result;
   });
-}
-
-std::string doubts_among(const std::vector<first_state>& states) {
-  std::map<core::group_address, core::summarized_group> groups;
-  for (auto& x : states)
-    groups[x.group] = {summary_of(core::load_ledger(x.ledger).value().messages),
-                       true};
-  std::string result;
-  for (auto& line : messages_in_doubt(groups))
-    result += line + "\n";
-  return result;
 }
 
 } // namespace
@@ -94,10 +81,7 @@ result_of<founded_cluster> recover(examination from,
                      std::chrono::system_clock::now()};
   first.sets_aside = true;
   from.survivors.front().reset();
-  auto result = found_cluster(first, *states);
-  if (result)
-    result->in_doubt = doubts_among(*states);
-  return result;
+  return found_cluster(first, *states);
 }
 
 result_of<done> dry_run(actor_system& sys, examination& from,
