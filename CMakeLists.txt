@@ -107,6 +107,16 @@ if(CAF_RAFT_SANITIZE)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
     # clang 14 cannot compile a coroutine with this check.
     list(APPEND sanitize -fno-sanitize=function)
+    if(CAF_RAFT_SANITIZE MATCHES address)
+      # It would compile this check, but not run it.
+      add_compile_options(
+        $<$<COMPILE_LANGUAGE:CXX>:-fsanitize-address-use-after-return=never>)
+    endif()
+  endif()
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CAF_RAFT_SANITIZE MATCHES undefined)
+    set(exclusions ${PROJECT_SOURCE_DIR}/cmake/sanitizer_exclusions.txt)
+    add_compile_options(
+      $<$<COMPILE_LANGUAGE:CXX>:-fsanitize-ignorelist=${exclusions}>)
   endif()
   add_compile_options(${sanitize})
   add_link_options(${sanitize})
