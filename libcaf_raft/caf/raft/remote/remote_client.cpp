@@ -403,6 +403,8 @@ private:
   void probe_members(time_point time) {
     if (time >= questions_due_)
       answer_questions();
+    if (probes_.is_outdated(time))
+      forget_refusals();
     if (auto confirmed = leader_ ? probes_.skip(time) : "";
         !confirmed.empty()) {
       leader_named_at_ = time;
@@ -417,6 +419,15 @@ private:
       if (leader.empty() ? finds_members_itself() || x.is_listed || x.is_given
                          : address == leader)
         reach(address, x);
+  }
+
+  /// A token may have become valid while this client was idle.
+  void forget_refusals() {
+    for (auto& [address, x] : endpoints_)
+      if (x.refusal == errc::rejected) {
+        x.refusal = errc::none;
+        x.next_dial = {};
+      }
   }
 
   void reach(const std::string& address, endpoint& x) {
@@ -634,8 +645,14 @@ private:
     for (auto& x : ended) {
       if (x.code != errc::no_leader)
         continue;
-      x.code = is_removed ? errc::rejected : x.code;
-      x.text = is_removed ? removed_group_text : why_no_leader();
+      if (!is_removed) {
+        x.text = why_no_leader();
+      } else if (closed_->moved.empty()) {
+        x.code = errc::rejected;
+        x.text = removed_group_text;
+      } else {
+        x.text = "the group was replaced by a restore; nothing was done";
+      }
     }
     clients_.answer(std::move(ended), {});
   }
