@@ -527,10 +527,28 @@ TEST_CASE_FIXTURE(offices, "a sender that was replaced delivers no more") {
   for (auto id : sim.ids())
     sim.network().cut(id, node_5);
   sim.run_for(15s);
-  CHECK(all.restore(node_1, backup, {"c", true})->in_doubt == "");
+  CHECK(
+    !contains(all.restore(node_1, backup, {"c", true})->in_doubt, "messages"));
   sim.network().mend_all();
   sim.run_for(20s);
   CHECK(of("d").got["c"] == numbers{1});
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a restore warns of a former group that is cut off") {
+  all.save(node_1, backup).value();
+  for (auto id : sim.ids())
+    sim.network().cut(id, server_id{5});
+  SUBCASE("before the catalog has noticed that") {
+    sim.run_for(1ms);
+  }
+  SUBCASE("and afterwards") {
+    sim.run_for(60s);
+  }
+  auto text = all.restore(node_1, backup, {.replace = true})->in_doubt;
+  CAPTURE(text);
+  CHECK(text.starts_with(R"(The former group "c" has not answered)"));
+  CHECK(std::ranges::count(text, '\n') == 1);
 }
 
 TEST_CASE_FIXTURE(offices, "messages go on after a restore by a slow clock") {

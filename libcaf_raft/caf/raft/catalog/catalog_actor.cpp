@@ -101,7 +101,7 @@ public:
   }
 
   void on(const end_restore& x) {
-    answer_with(self, routing_.end(x));
+    answer_with(self, restorer_.end(x));
   }
 
   void on(const report_backup& x) {

@@ -1,10 +1,13 @@
 #include "caf/raft/catalog/group_restorer.hpp"
 
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace caf::raft::in_catalog {
 
@@ -87,6 +90,7 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
   if (ok)
     ok = co_await store(std::move(x));
   if (ok && is_last) {
+    co_await check_former_group();
     ok = co_await publish();
     // After other failures, the client may repeat the record.
     if (!ok && ok.error().code == errc::rejected)
@@ -232,6 +236,44 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
     errc::rejected,
     "the state machine cannot load the state, so nothing was replaced: "
       + ok.error().text};
+}
+
+/// A majority that is cut off does not hear that it was replaced. This is no reason to refuse,
+/// since a restore is also the way back for a group whose nodes are lost.
+task<> group_restorer::check_former_group() {
+  auto former = catalog_.state.at(next_.command.name);
+  if (!former.id || former.id != next_.command.replaces)
+    co_return;
+  warnings_.erase(former.name);
+  if (judge_group(catalog_.state, former).has_data) {
+    group_actor member = members_.handles_of(former).client;
+    auto probe = commit_operation(self, member, op::close_session{}, {}, 1);
+    auto answer = co_await probe;
+    auto code = answer ? errc::none : answer.error().code;
+    if (code != errc::no_leader && code != errc::outcome_unknown)
+      co_return;
+  }
+  std::vector<uint64_t> nodes;
+  nodes.reserve(former.members.members.size());
+  for (auto& x : former.members.members)
+    nodes.push_back(x.id.value);
+  auto& text = warnings_[former.name]
+    = fmt::format("The former group {:?} has not answered. If any of its nodes "
+                  "({}) is cut off, stop that node: it may go on serving the "
+                  "former group, and those writes will be lost.",
+                  former.name, fmt::join(nodes, ", "));
+  catalog_.node.actors.say.warning(text);
+}
+
+task<result_of<std::string>> group_restorer::end(end_restore request) {
+  auto result = co_await routing_.end(request);
+  if (result && !request.has_failed)
+    std::erase_if(warnings_, [&](auto& x) {
+      auto is_meant = request.only.empty() || request.only == x.first;
+      *result += is_meant ? x.second + "\n" : "";
+      return is_meant;
+    });
+  co_return result;
 }
 
 /// Gives the stored group its name, unless an earlier request has done that.

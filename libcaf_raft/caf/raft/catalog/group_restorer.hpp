@@ -20,6 +20,9 @@ public:
 
   task<result_of<bool>> restore(restore_part request);
 
+  /// @returns A line for each doubt.
+  task<result_of<std::string>> end(end_restore request);
+
   /// In group_recovery.cpp.
   task<result_of<std::string>> recover(recover_here request);
 
@@ -49,6 +52,7 @@ private:
   void end_trial();
   task<> give_up(failure why);
   task<> begin_log();
+  task<> check_former_group();
   task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);
   task<result_of<done>> check_unchanged(record x, index_t last);
@@ -66,6 +70,8 @@ private:
   message_routing& routing_;
   bool is_busy_ = false;
   unfinished next_;
+  /// By their names: the warnings of replaced groups that may still serve.
+  std::map<std::string, std::string> warnings_;
 };
 
 } // namespace caf::raft::in_catalog

@@ -155,8 +155,9 @@ message_routing::find_doubts(std::set<std::string> restored,
   }
   if (state.has_removed
       && (!is_whole_backup || restored.size() < groups.size()))
-    result.emplace_back("If groups were removed after the restored state was "
-                        "saved, their messages are not checked.");
+    result.emplace_back(
+      "The messages of removed groups are not checked. If you have used a name "
+      "again, a line with that name may be about the removed group.");
   std::ranges::move(messages_in_doubt(groups), std::back_inserter(result));
   co_return result;
 }

@@ -178,10 +178,9 @@ task<result_of<index_t>> pass_barrier(scheduled_actor* self, group_actor member,
   co_return answer->entry.index;
 }
 
-task<result_of<outcome>> commit_operation(scheduled_actor* self,
-                                          group_actor member,
-                                          operation::type what, bytes items) {
-  constexpr auto max_attempts = 4;
+task<result_of<outcome>>
+commit_operation(scheduled_actor* self, group_actor member,
+                 operation::type what, bytes items, int max_attempts) {
   for (auto attempt = 1;; ++attempt) {
     awaited_reply<outcome> reply{self};
     post(self, member,

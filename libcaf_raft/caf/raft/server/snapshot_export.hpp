@@ -26,7 +26,7 @@ pass_barrier(scheduled_actor* self, group_actor member, timespan time_left);
 /// Sends an operation that may be repeated, a few times if it fails.
 in_actor::task<result_of<outcome>>
 commit_operation(scheduled_actor* self, group_actor member,
-                 operation::type what, bytes items = {});
+                 operation::type what, bytes items = {}, int max_attempts = 4);
 
 in_actor::task<result_of<status>> fetch_status(scheduled_actor* self,
                                                group_actor member);
