@@ -169,6 +169,21 @@ TEST_CASE_FIXTURE(lone_node, "a client has the rights of its token") {
   check_refused(ask(group, add{1}), errc::rejected, "withdrawn");
 }
 
+TEST_CASE_FIXTURE(lone_node, "a client refuses addresses of different groups") {
+  for (uint64_t id : {1, 2}) {
+    auto group = here->spawn_group<counter>({}, group_id{id}).value();
+    at.push_back("127.0.0.1:"
+                 + std::to_string(*publish_group(group, 0, "127.0.0.1")));
+  }
+  remote_group<counter> mixed{client.sys, at};
+  await([&] {
+    auto result = ask(*mixed, add{1});
+    return !result && result.error().code == errc::invalid_argument;
+  });
+  check_refused(ask(*mixed, add{1}), errc::invalid_argument,
+                "but another address has group");
+}
+
 TEST_CASE_FIXTURE(lone_node, "a client checks the host name of its member") {
   ::net::test_authority ours;
   auto files = write("member", ours.certificate(1, {"other.test"}));

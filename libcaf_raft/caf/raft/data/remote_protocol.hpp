@@ -56,7 +56,8 @@ struct remote_answer {
   errc code = errc::none;
   /// The answer of the state machine; after `probe`, the encoded configuration.
   bytes content{};
-  /// The entry of a command; after `probe`, the term of the member.
+  /// The entry of a command; after `probe`, the term of the member and the id of its group.
+  /// That id is zero in a catalog, where a restore changes it, and with 0.3.0.
   uint64_t term = 0;
   uint64_t index = 0;
   std::string text{};

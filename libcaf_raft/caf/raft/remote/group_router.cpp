@@ -1,5 +1,6 @@
 #include "caf/raft/remote/group_router.hpp"
 
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <map>
@@ -13,6 +14,8 @@ namespace {
 
 remote_answer probe_answer(status& x) {
   remote_answer result{.term = x.term.value,
+                       .index = x.group < in_catalog::own_group ? x.group.value
+                                                                : 0,
                        .leader = x.leader.value,
                        .leads = x.role == role_name::leader,
                        .types = std::move(x.types),

@@ -222,7 +222,7 @@ public:
     x.refusal = msg.refusal;
     // Another program may listen there by now, so its types and cluster are checked
     // again.
-    x.has_answered = x.is_foreign = false;
+    x.has_answered = x.is_foreign = x.has_other_group = false;
     if (!msg.link) {
       // Sessions must be renewed soon after an outage (`sessions::max_grace`).
       auto most = requests_.has_leader(now(self_)) ? longest_pause
@@ -246,7 +246,7 @@ public:
     if (auto i = endpoints_.find(msg.address); i != endpoints_.end()) {
       i->second.link = nullptr;
       i->second.watch = nullptr;
-      i->second.is_foreign = false;
+      i->second.is_foreign = i->second.has_other_group = false;
       i->second.refusal = errc::none;
       i->second.problem = "the connection was lost";
     }
@@ -296,6 +296,8 @@ private:
     bool has_answered = false;
     /// The member belongs to another cluster. It counts as unreachable.
     bool is_foreign = false;
+    /// It publishes another group than the member that has answered first.
+    bool has_other_group = false;
     /// When to try again after a failure, and how long to wait after the next.
     time_point next_dial;
     timespan pause{};
@@ -482,8 +484,11 @@ private:
       probes_.does_not_lead(address);
       return requests_.seen(address, {}, now(self_));
     }
-    if (!std::exchange(from.has_answered, true))
+    if (!std::exchange(from.has_answered, true)) {
       from.problem = why_unfit(x);
+      if (from.problem.empty())
+        check_group(from, group_id{x.index});
+    }
     from.refusal = from.problem.empty() ? errc::none : errc::invalid_argument;
     if (!from.problem.empty())
       return;
@@ -516,6 +521,16 @@ private:
     cluster_id ours;
     return !theirs || group_.cluster->compare_exchange_strong(ours, theirs)
            || ours == theirs;
+  }
+
+  void check_group(endpoint& from, group_id theirs) {
+    if (!first_group_)
+      first_group_ = theirs;
+    from.has_other_group = theirs && theirs != first_group_;
+    if (from.has_other_group)
+      from.problem
+        = fmt::format("publishes group {}, but another address has group {}",
+                      theirs.value, first_group_.value);
   }
 
   /// Returns why a member gets no requests, as a sentence without its subject;
@@ -627,16 +642,23 @@ private:
   /// reason for that by themselves.
   void refuse_if_no_member_fits() {
     const std::pair<const std::string, endpoint>* unfit = nullptr;
+    auto may_fit = false;
     for (auto& x : endpoints_) {
-      if (x.second.problem.empty())
-        return;
+      // The application has named both groups, so it is unknown which one it means.
+      if (x.second.is_given && x.second.has_other_group
+          && x.second.refusal != errc::none)
+        return refuse_for(x.first, x.second);
+      may_fit = may_fit || x.second.problem.empty();
       if (x.second.refusal != errc::none)
         unfit = &x;
     }
-    if (unfit != nullptr)
-      requests_.refuse_all(unfit->second.refusal,
-                           "nothing was done, since the member at "
-                             + unfit->first + " " + unfit->second.problem);
+    if (unfit != nullptr && !may_fit)
+      refuse_for(unfit->first, unfit->second);
+  }
+
+  void refuse_for(const std::string& address, const endpoint& x) {
+    requests_.refuse_all(x.refusal, "nothing was done, since the member at "
+                                      + address + " " + x.problem);
   }
 
   void answer_clients() {
@@ -681,6 +703,7 @@ private:
   stop_listener stop_listener_;
   std::map<std::string, endpoint> endpoints_;
   uint64_t last_probe_id_ = 0;
+  group_id first_group_;
   core::remote_requests requests_;
   /// A `forward_waiting` is on its way.
   bool sends_soon_ = false;
