@@ -183,6 +183,26 @@ struct press {
   in_machine::outbox<press> outbox;
 };
 
+/// Has the fields of a letter, and means something else.
+struct shred {
+  std::string from;
+  int64_t number = 0;
+};
+
+/// Shares its first command with offices.
+struct shredder {
+  using commands = list<write, shred>;
+  using queries = list<>;
+
+  bool apply(index_t, const write&) {
+    return true;
+  }
+
+  int64_t apply(index_t, const shred& x) {
+    return -x.number;
+  }
+};
+
 } // namespace messages_test
 
 CAF_RAFT_REGISTER_FROM(raft::first_application_type_id + 1500,
@@ -689,12 +709,15 @@ TEST_CASE_FIXTURE(offices, "each group of a catalog works where it leads") {
 TEST_CASE("machines of different types exchange messages without a catalog") {
   constexpr group_id paper{1};
   constexpr group_id desk{2};
+  constexpr group_id bin{3};
   cluster_settings cfg;
-  cfg.groups = {paper, desk};
+  cfg.groups = {paper, desk, bin};
   cfg.make_machine_of = [=](server_id,
                             group_id id) -> std::unique_ptr<state_machine> {
     if (id == paper)
       return std::make_unique<typed_machine<press>>();
+    if (id == bin)
+      return std::make_unique<typed_machine<shredder>>();
     return std::make_unique<typed_machine<office_v1>>();
   };
   sim_cluster sim{cfg};
@@ -707,8 +730,8 @@ TEST_CASE("machines of different types exchange messages without a catalog") {
     REQUIRE(result.code == errc::none);
     return result.answer;
   };
-  // The second receiver is no office, and the third does not run.
-  for (auto to : {desk, paper, group_id{3}})
+  // Only the first receiver is an office, and the last does not run.
+  for (auto to : {desk, paper, bin, group_id{4}})
     run(paper, request_kind::command,
         typed_machine<press>::encode_command(publish{to}));
   run(desk, request_kind::command,
@@ -717,7 +740,7 @@ TEST_CASE("machines of different types exchange messages without a catalog") {
   from_fields(run(paper, request_kind::query,
                   typed_machine<press>::encode_query(read_results{})),
               results);
-  CHECK(results == "7refused");
+  CHECK(results == "7refusedrefused");
   books kept;
   from_fields(run(desk, request_kind::query,
                   typed_machine<office_v1>::encode_query(read_books{})),

@@ -26,6 +26,28 @@ timespan time_for_trip(const settings& cfg) {
   return 4 * std::min(cfg.request_timeout, longest_wait / 4);
 }
 
+/// Stricter than for clients, which may be older than a renaming: a shared query does not show
+/// that the commands of two machines mean the same.
+bool are_named_alike(std::string_view ours, std::string_view theirs) {
+  auto xs = detail::parse_versions(ours);
+  auto ys = detail::parse_versions(theirs);
+  auto have_same_commands = [](auto& x, auto& y) {
+    if (x.parts.empty() || y.parts.empty())
+      return false;
+    auto& own = x.parts[0].parts;
+    auto& other = y.parts[0].parts;
+    auto name = &detail::type_tree::name;
+    auto ends = std::ranges::mismatch(own, other, {}, name, name);
+    return ends.in1 == own.end() || ends.in2 == other.end();
+  };
+  for (auto& x : xs)
+    for (auto& y : ys)
+      if (x.second.name == y.second.name
+          || have_same_commands(x.second, y.second))
+        return true;
+  return xs.empty() || ys.empty();
+}
+
 std::string reason_in(const outcome& x) {
   return x.text.empty() ? std::string{to_string(x.code)} : x.text;
 }
@@ -197,6 +219,8 @@ bool courier::has_other_types(known_receiver& to,
   if (auto& expected = named ? *named : env_.types; expected != to.compared) {
     auto conflict = detail::type_conflict(expected, *to.types,
                                           detail::types_of::published_group);
+    if (conflict.empty() && !are_named_alike(expected, *to.types))
+      conflict = "its state machine and its commands have other names";
     to.compared = expected;
     to.has_other_types = !conflict.empty();
     if (to.has_other_types)
