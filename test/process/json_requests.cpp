@@ -208,6 +208,9 @@ TEST_CASE_FIXTURE(one_group, "tokens have their roles, prefixes and keys") {
     return admin::line_of({"same", role, admin::hash_of(secret), prefix})
            + "\n";
   };
+  // A node that checks no tokens yet must agree on the keys.
+  http_client unchecked{serve(cfg).port(), 30s, {.token = "all"}};
+  CHECK(gist(pay(unchecked, "key")) == "5");
   cfg.tokens = write("tokens", line("all", admin::token_role::write, "")
                                  + line("no", admin::token_role::write, "no")
                                  + line("so", admin::token_role::write, "so")

@@ -6,6 +6,7 @@
 #include "caf/raft/data/key_verdict.hpp"
 #include "caf/raft/data/operation.hpp"
 #include "caf/raft/detail/thrown_by.hpp"
+#include "caf/raft/http/access.hpp"
 #include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/request_fields.hpp"
 
@@ -131,11 +132,12 @@ result_of<read_as::mode> mode_in(const query_string& query, bool is_command) {
 }
 
 /// Nodes of all releases must get the same digests.
+/// @param token   As it was sent: only some nodes may check tokens yet.
 /// @param request Its name and its body, with sorted fields and no white space. The
 ///                encoded command would differ when an update adds a field.
-op::keyed keyed_by(const token_entry* token, std::string_view key,
+op::keyed keyed_by(std::string_view token, std::string_view key,
                    std::string_view request, timespan lifetime) {
-  auto owner = token != nullptr ? token->hash : token_hash{};
+  auto owner = hash_of(token);
   auto of_key = hash_of(std::string{owner.begin(), owner.end()}.append(key));
   op::keyed result{.lifetime = lifetime};
   std::memcpy(result.key.data(), of_key.data(), sizeof(result.key));
@@ -178,7 +180,8 @@ plan plan_offered(const server_settings& cfg, const routed_request& x,
   if (key) {
     what.kind = request_kind::operation;
     what.payload = encode_operation(
-      {keyed_by(x.token, *key, type.name + " " + body.dump(), cfg.key_lifetime),
+      {keyed_by(bearer_in(x.request), *key, type.name + " " + body.dump(),
+                cfg.key_lifetime),
        what.payload});
   } else if (!type.is_command) {
     what.kind = mode->kind == read_as::kind::local ? request_kind::local_query

@@ -14,15 +14,6 @@ namespace caf::raft::admin {
 
 namespace {
 
-/// Returns the token of `Authorization: Bearer TOKEN`; empty if there is none.
-std::string_view token_in(const http_request& from) {
-  constexpr std::string_view scheme = "Bearer ";
-  auto value = from.authorization.value_or("");
-  if (value.empty() || !boost::istarts_with(value, scheme))
-    return {};
-  return trimmed(value.substr(scheme.size()));
-}
-
 permission check_role(const token_entry& client, token_role needed) {
   if (client.role >= needed)
     return {.token = &client};
@@ -52,9 +43,17 @@ std::string name_in(std::string_view host) {
 
 // -- tokens -------------------------------------------------------------------
 
+std::string_view bearer_in(const http_request& from) {
+  constexpr std::string_view scheme = "Bearer ";
+  auto value = from.authorization.value_or("");
+  if (value.empty() || !boost::istarts_with(value, scheme))
+    return {};
+  return trimmed(value.substr(scheme.size()));
+}
+
 permission check_token(const http_request& from, token_role needed,
                        const token_list* tokens) {
-  return check_token(tokens ? token_in(from) : "", needed, tokens);
+  return check_token(tokens ? bearer_in(from) : "", needed, tokens);
 }
 
 permission check_token(std::string_view token, token_role needed,
@@ -100,7 +99,7 @@ permission check_client(std::string_view token, std::string_view certified_name,
 
 permission check_client(const http_request& from, token_role needed,
                         const token_file* tokens, const user_source* users) {
-  return check_client(token_in(from), from.connection.certified_name, needed,
+  return check_client(bearer_in(from), from.connection.certified_name, needed,
                       tokens, users);
 }
 
@@ -131,7 +130,7 @@ http_answer refuse_keys(std::string_view prefix) {
 allowed_origin allow_origin(const std::string& origin) {
   return {origin, fmt::format("Access-Control-Allow-Origin: {}\r\n"
                               "Access-Control-Expose-Headers: ETag, Raft-Read, "
-                              "Raft-Index, Raft-Age\r\n"
+                              "Raft-Index, Raft-Age, Idempotent-Replayed\r\n"
                               "Vary: Origin\r\n",
                               origin)};
 }

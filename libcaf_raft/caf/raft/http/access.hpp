@@ -28,6 +28,9 @@ struct permission {
   bool is_too_early = false;
 };
 
+/// Returns the token of `Authorization: Bearer TOKEN`; empty if there is none.
+std::string_view bearer_in(const http_request& from);
+
 /// Checks the token of a request.
 /// @param tokens Null: everyone may do everything.
 permission check_token(const http_request& from, token_role needed,

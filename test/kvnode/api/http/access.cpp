@@ -249,7 +249,7 @@ TEST_CASE("pages of allowed origins may read answers and ask before") {
   CHECK(allowed.cors
         == "Access-Control-Allow-Origin: https://app.example.com\r\n"
            "Access-Control-Expose-Headers: ETag, Raft-Read, Raft-Index, "
-           "Raft-Age\r\nVary: Origin\r\n");
+           "Raft-Age, Idempotent-Replayed\r\nVary: Origin\r\n");
   request.method = http_method::options;
   auto asked = route(request, options);
   auto& answer = asked.answer.value();
