@@ -184,6 +184,20 @@ TEST_CASE_FIXTURE(lone_node, "a client refuses addresses of different groups") {
                 "but another address has group");
 }
 
+TEST_CASE_FIXTURE(lone_node,
+                  "a client takes a file that comes after its start") {
+  ::net::test_authority ours;
+  auto texts = ours.certificate(1, {"127.0.0.1"});
+  auto files = write("member", texts);
+  publish(remote_port_options{.tls = {files.certificate, files.key, ""}});
+  remote_catalog<counter> early{
+    client.sys, at,
+    remote_client_options{.tls = {"", "", home.path + "/late"}}};
+  CHECK(!ask(*early, in_catalog::list{}));
+  write("late", texts.authority);
+  await([&] { return ask(*early, in_catalog::list{}); });
+}
+
 TEST_CASE_FIXTURE(lone_node, "a client checks the host name of its member") {
   ::net::test_authority ours;
   auto files = write("member", ours.certificate(1, {"other.test"}));

@@ -142,6 +142,21 @@ TEST_CASE("a command that no member has got is not done") {
   CHECK(it.write(3s) == errc::no_leader);
 }
 
+TEST_CASE("a remote client gives up a connection that stays silent") {
+  remote_cluster it{cluster_settings{}};
+  CHECK(it.write(10s) == errc::none);
+  for (auto id : it.sim.ids())
+    it.remote.silence(id);
+  it.sim.run_for(5s);
+  std::string text;
+  it.remote.submit(request_kind::command, to_bytes("put a b"), 40s,
+                   [&](const outcome& x) { text = x.text; });
+  it.sim.run_for(41s);
+  CAPTURE(text);
+  // Only an attempt to connect finds a reason.
+  CHECK(text.find("nothing was done (") != text.npos);
+}
+
 TEST_CASE("a remote client finds a cluster whose members have all moved") {
   remote_cluster it{cluster_settings{}, 1};
   CHECK(it.write(10s) == errc::none);

@@ -11,6 +11,9 @@ namespace {
 /// Shorter than the time of a request, which can then name the reason.
 constexpr timespan time_for_welcome = std::chrono::seconds(4);
 
+/// A proxy may keep a connection open that leads nowhere.
+constexpr timespan time_for_probe = std::chrono::seconds(20);
+
 /// A port answers in the protocol of members if it is for members, or if it needs TLS.
 std::string refusal_in(const wire::received_frame& frame) {
   auto msg = wire::decode_node(member_identity{}, frame.body);
@@ -52,6 +55,7 @@ void member_link::say_hello() {
 void member_link::receive(bytes_view arrived) {
   if (phase_ == phase::closed)
     return;
+  probed_at_.reset();
   if (auto end = stream_.on_bytes(arrived,
                                   [this](bytes_view xs) { on_plain(xs); }))
     close(end->reason);
@@ -102,6 +106,11 @@ void member_link::on_frame(const wire::received_frame& frame) {
 }
 
 void member_link::on(routed_requests& msg) {
+  if (!msg.all.empty() && msg.all.front().kind == remote_kind::probe) {
+    probed_at_ = probed_at_.value_or(now(self_));
+    if (now(self_) - *probed_at_ > time_for_probe)
+      return close("it has stopped answering");
+  }
   clients_.add(msg);
 }
 

@@ -55,6 +55,8 @@ private:
   link_clients clients_{self_};
   phase phase_ = phase::securing;
   bool has_bytes_ = false;
+  /// When the first probe since the last bytes was sent.
+  std::optional<time_point> probed_at_;
   remote_found result_{env_.order.address,
                        {},
                        "the connection was closed during the handshake"};

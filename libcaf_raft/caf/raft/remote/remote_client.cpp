@@ -423,10 +423,10 @@ private:
         reach(address, x);
   }
 
-  /// A token may have become valid while this client was idle.
+  /// A token or a file may have become valid while this client was idle.
   void forget_refusals() {
     for (auto& [address, x] : endpoints_)
-      if (x.refusal == errc::rejected) {
+      if (x.refusal != errc::none && !x.has_answered) {
         x.refusal = errc::none;
         x.next_dial = {};
       }

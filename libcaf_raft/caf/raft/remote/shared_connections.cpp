@@ -196,14 +196,18 @@ remote_dialer shared_dialer(actor_system& sys, const remote_transport& by) {
     throw_failure({errc::invalid_argument,
                    "a remote_group needs CAF's middleman: call "
                    "caf::raft::configure, or use sim_remote in a simulation"});
-  return [owner = connections_of(sys, by)](const dial_remote& x) {
-    if (owner)
-      return post_from_outside((*owner)->connections, x);
-    auto& why = owner.error();
-    post_from_outside(
-      x.reply_to,
-      remote_found{x.address, {}, "cannot be used: " + why.text, why.code});
-  };
+  return
+    [&sys, by, owner = connections_of(sys, by)](const dial_remote& x) mutable {
+      // A file may have been missing.
+      if (!owner)
+        owner = connections_of(sys, by);
+      if (owner)
+        return post_from_outside((*owner)->connections, x);
+      auto& why = owner.error();
+      post_from_outside(
+        x.reply_to,
+        remote_found{x.address, {}, "cannot be used: " + why.text, why.code});
+    };
 }
 
 } // namespace caf::raft

@@ -22,15 +22,20 @@ bool names_a_file(const tls_files& x) {
   return !(x.certificate + x.key + x.authority + x.revoked).empty();
 }
 
-transport_plan with_files(transport_plan plan,
-                          const admin::client_files& files) {
+/// @param is_port Its certificate is always there, and must not expire in silence.
+transport_plan with_files(transport_plan plan, const admin::client_files& files,
+                          bool is_port = false) {
   plan.tokens = files.tokens;
   if (files.certificate)
     plan.tls = std::make_shared<tls_policy>(
       tls_policy{tls_mode::required, files.certificate});
   if (files.certificate || files.tokens)
     plan.file_checks = std::make_shared<repeated_task>(
-      file_check_interval, [files, say = plan.say] { files.refresh(say); });
+      file_check_interval, [files, is_port, say = plan.say] {
+        if (is_port && files.certificate)
+          files.certificate->watch(say, std::chrono::system_clock::now());
+        files.refresh(say);
+      });
   return plan;
 }
 
@@ -66,7 +71,7 @@ result_of<transport_plan> plan_for_port(const remote_transport& by,
   auto files = admin::open_client_files(cfg->tls, cfg->tokens, say);
   if (!files)
     return files.error();
-  return with_files({.say = say}, *files);
+  return with_files({.say = say}, *files, /* is_port */ true);
 }
 
 result_of<transport_plan>

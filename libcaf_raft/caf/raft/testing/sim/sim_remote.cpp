@@ -230,8 +230,9 @@ void sim_remote::dial(const dial_remote& msg) {
 void sim_remote::send(uint64_t number, end_of_connection to,
                       std::string_view text) {
   auto i = connections_.find(number);
+  auto client_closes = text.empty() && to == &connection::at_member;
   if (sim_ == nullptr || i == connections_.end()
-      || silent_.count(i->second.member) > 0)
+      || (silent_.count(i->second.member) > 0 && !client_closes))
     return;
   auto& due = (i->second.*to).due;
   do {
