@@ -14,6 +14,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -254,7 +255,11 @@ void mark_as_restored(raft::offline::first_member& member,
     if (std::filesystem::exists(data_dir + "/log")
         || std::filesystem::exists(state_folder_in(data_dir)))
       throw std::runtime_error{"it is not empty"};
-    save_note(data_dir, {std::string{waits}, cluster, {}, needs_majority});
+    // 0.3.0 knows nothing of the majority, and would begin alone.
+    save_note(data_dir, {.stage = std::string{waits},
+                         .own = cluster,
+                         .needs_majority = needs_majority,
+                         .bars_older_release = needs_majority});
   };
   member.on_written = [](const std::string& folder) {
     write_for_member(mark_in(folder), "");
@@ -293,7 +298,15 @@ std::string folder_with_data(const std::string& data_dir) {
   if (!std::filesystem::exists(state_folder_in(data_dir), ignored))
     return data_dir;
   auto own = raft::offline::membership_of(data_dir);
-  return own && !own->initial ? state_folder_in(data_dir) : data_dir;
+  if (!own || !own->initial)
+    return state_folder_in(data_dir);
+  // A crash may have come between the founding and the first snapshot.
+  auto opened = raft::offline::stopped_member::open(data_dir);
+  auto is_empty = opened
+                  && std::ranges::none_of((*opened)->groups, [](auto& x) {
+                       return static_cast<bool>(x.last.index);
+                     });
+  return is_empty ? state_folder_in(data_dir) : data_dir;
 }
 
 void offer_restored_state(raft::node_settings& cfg) {

@@ -100,6 +100,22 @@ TEST_CASE("0.3.0 refuses a directory whose restored data has moved") {
   CHECK(folder_of_restored(home.path));
 }
 
+TEST_CASE("0.3.0 refuses a directory that needs a majority, from the start") {
+  scratch_directory home;
+  raft::offline::first_member member{.data_dir = home.path, .members = {}};
+  mark_as_restored(member, raft::cluster_id{1}, true);
+  member.on_locked();
+  REQUIRE(std::filesystem::exists(home.path + "/restored"));
+  CHECK(!is_accepted_by_0_3_0(home.path));
+}
+
+TEST_CASE("tools find the restored data before the member has a log") {
+  scratch_directory home;
+  REQUIRE(write_cluster(home.path, raft::cluster_id{1}));
+  auto folder = folder_of_restored(home.path).value();
+  CHECK(folder_with_data(home.path) == folder);
+}
+
 TEST_CASE("the data of another restore is not offered") {
   scratch_directory home;
   scratch_directory other;
