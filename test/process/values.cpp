@@ -343,6 +343,9 @@ TEST_CASE("a recovery takes each value from a directory that has it") {
     {"recover", servers.data_dir(1), "--yes", "--lost", "2,3,4,5"});
   CHECK(alone.first == 1);
   CHECK(mentions(alone.second, "no directory has a good copy"));
+  auto rest = offline_command({"recover", servers.data_dir(1), "--dry-run",
+                               "--without-damaged", "--lost", "2,3,4,5"});
+  CHECK_MESSAGE(mentions(rest.second, "had all 1 keys"), rest.second);
   auto both
     = offline_command({"recover", servers.data_dir(1), servers.data_dir(2),
                        "--yes", "--lost", "3,4,5"});

@@ -26,6 +26,7 @@ struct recover_options {
   std::vector<std::string> directories;
   bool yes = false;
   bool dry_run = false;
+  bool without_damaged = false;
   std::set<raft::server_id> lost;
   std::vector<std::string> addresses;
   std::string skip_entries;
@@ -232,11 +233,15 @@ void refuse_to_drop_users(const std::vector<std::string>& directories) {
         "the new cluster would let everybody in. To recover nevertheless, "
         "remove {}, and enable users before clients can reach it",
         mark)};
+  // A member that was still catching up has no mark.
+  fmt::print("\nThe recovered store does not ask for users. If the former "
+             "store did, enable them again before clients can reach it.\n");
 }
 
 /// Loads the member that knows most. Its damaged values come from the other directories.
 replayed_store load_best(const raft::offline::examination& from,
-                         const new_cluster_settings& cfg) {
+                         const new_cluster_settings& cfg,
+                         bool without_damaged) {
   auto best = from.found.groups.front().best;
   replayed_store result{cfg.skipped, cfg.data_dir};
   result.load(*from.survivors[best]).value();
@@ -245,14 +250,17 @@ replayed_store load_best(const raft::offline::examination& from,
     if (replayed_store other{cfg.skipped, cfg.data_dir};
         i != best && other.load(*from.survivors[i]))
       damaged = mend_values(result.state(), damaged, other.state());
-  if (!damaged.empty())
+  if (damaged.empty())
+    return result;
+  if (!without_damaged)
     throw std::runtime_error{
       fmt::format("no directory has a good copy of {} of the values: {}. "
                   "Nothing was changed. Add another directory, or restore a "
-                  "backup. To go on without these keys, restore the result of "
-                  "`kvnode export --format etcd {}`",
-                  damaged.size(), describe_value(damaged.front()),
-                  shell_word(from.directories[best]))};
+                  "backup. To go on without these keys, add --without-damaged",
+                  damaged.size(), describe_value(damaged.front()))};
+  for (auto& x : damaged)
+    fmt::print("Left out: {}\n", describe_value(x));
+  result.leave_out(damaged);
   return result;
 }
 
@@ -281,6 +289,9 @@ int recover_from(const recover_options& xs) {
     return complain(fmt::format(
       "recovery is refused: {}{}", from.found.refusal,
       found.can_live ? "" : ". If it is another program, add --lost ID"));
+  if (!found.kept.last.index && !found.is_complete)
+    return complain("recovery is refused: these members had not received any "
+                    "data yet. Restore a backup");
   auto cfg = plan_recovery(xs, from);
   fmt::print("{}", describe_plan(from, cfg));
   if (!xs.yes && !xs.dry_run && !operator_agrees()) {
@@ -289,7 +300,7 @@ int recover_from(const recover_options& xs) {
     return EXIT_SUCCESS;
   }
   std::fflush(stdout);
-  auto store = load_best(from, cfg);
+  auto store = load_best(from, cfg, xs.without_damaged);
   if (!store.state().users.is_enabled() && !found.is_complete)
     refuse_to_drop_users(xs.directories);
   if (xs.dry_run)
@@ -322,6 +333,8 @@ int run_recover(const argument_list& args) {
      "empty"},
     {"--lost", member_ids(xs.lost),
      "These members are lost, although something answers at their addresses"},
+    {"--without-damaged", flag_for(xs.without_damaged),
+     "Leave out the keys whose values are damaged in all directories"},
     {"--skip-entries", any_text(xs.skip_entries, "INDEX@TERM,..."),
      "As the members were started"},
     {.name = "--set-aside-for",
