@@ -3,7 +3,6 @@
 // The files in console/ (caf_raft_target_embedded_list in cmake/helpers.cmake).
 #include "admin_console.hpp"
 
-#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 
 #include <memory>
@@ -12,6 +11,14 @@
 namespace caf::raft::admin {
 
 namespace {
+
+/// Not `boost::replace_all`, which moves each byte through a deque.
+void redirect_imports(std::string& script) {
+  constexpr std::string_view start = "from './";
+  for (auto at = script.find(start); at != script.npos;
+       at = script.find(start, at + 1))
+    script.insert(at + start.size(), 1, '?');
+}
 
 class console_site {
 public:
@@ -29,7 +36,7 @@ public:
       // The scripts import each other as the files that they are, so that tests can
       // import them, too.
       if (name.ends_with(".js"))
-        boost::replace_all(content, "from './", "from './?");
+        redirect_imports(content);
       auto& answer = answers_[name];
       answer.text = std::move(content);
       answer.header = header_of(name);
