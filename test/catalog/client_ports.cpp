@@ -180,8 +180,7 @@ TEST_CASE_FIXTURE(lone_node, "a client refuses addresses of different groups") {
     auto result = ask(*mixed, add{1});
     return !result && result.error().code == errc::invalid_argument;
   });
-  check_refused(ask(*mixed, add{1}), errc::invalid_argument,
-                "but another address has group");
+  check_refused(ask(*mixed, add{1}), errc::invalid_argument, "another group");
 }
 
 TEST_CASE_FIXTURE(lone_node,

@@ -222,7 +222,7 @@ public:
     x.refusal = msg.refusal;
     // Another program may listen there by now, so its types and cluster are checked
     // again.
-    x.has_answered = x.is_foreign = x.has_other_group = false;
+    x.has_answered = x.is_foreign = false;
     if (!msg.link) {
       // Sessions must be renewed soon after an outage (`sessions::max_grace`).
       auto most = requests_.has_leader(now(self_)) ? longest_pause
@@ -246,7 +246,7 @@ public:
     if (auto i = endpoints_.find(msg.address); i != endpoints_.end()) {
       i->second.link = nullptr;
       i->second.watch = nullptr;
-      i->second.is_foreign = i->second.has_other_group = false;
+      i->second.is_foreign = false;
       i->second.refusal = errc::none;
       i->second.problem = "the connection was lost";
     }
@@ -278,6 +278,9 @@ private:
   static constexpr auto removed_group_text
     = "the group was removed; nothing was done";
 
+  static constexpr auto other_group_text
+    = "publishes another group than the other addresses";
+
   /// An address where a member publishes the group, or has done so.
   struct endpoint {
     /// All probes of this member have this id.
@@ -296,7 +299,8 @@ private:
     bool has_answered = false;
     /// The member belongs to another cluster. It counts as unreachable.
     bool is_foreign = false;
-    /// It publishes another group than the member that has answered first.
+    /// It publishes another group than the member that has answered first. Outlasts the
+    /// connection, since that first member may be the wrong one.
     bool has_other_group = false;
     /// When to try again after a failure, and how long to wait after the next.
     time_point next_dial;
@@ -528,9 +532,7 @@ private:
       first_group_ = theirs;
     from.has_other_group = theirs && theirs != first_group_;
     if (from.has_other_group)
-      from.problem
-        = fmt::format("publishes group {}, but another address has group {}",
-                      theirs.value, first_group_.value);
+      from.problem = other_group_text;
   }
 
   /// Returns why a member gets no requests, as a sentence without its subject;
@@ -645,20 +647,20 @@ private:
     auto may_fit = false;
     for (auto& x : endpoints_) {
       // The application has named both groups, so it is unknown which one it means.
-      if (x.second.is_given && x.second.has_other_group
-          && x.second.refusal != errc::none)
-        return refuse_for(x.first, x.second);
+      if (x.second.is_given && x.second.has_other_group)
+        return refuse_for(x.first, errc::invalid_argument, other_group_text);
       may_fit = may_fit || x.second.problem.empty();
       if (x.second.refusal != errc::none)
         unfit = &x;
     }
     if (unfit != nullptr && !may_fit)
-      refuse_for(unfit->first, unfit->second);
+      refuse_for(unfit->first, unfit->second.refusal, unfit->second.problem);
   }
 
-  void refuse_for(const std::string& address, const endpoint& x) {
-    requests_.refuse_all(x.refusal, "nothing was done, since the member at "
-                                      + address + " " + x.problem);
+  void refuse_for(const std::string& address, errc code,
+                  const std::string& problem) {
+    requests_.refuse_all(code, "nothing was done, since the member at "
+                                 + address + " " + problem);
   }
 
   void answer_clients() {
