@@ -26,24 +26,28 @@ timespan time_for_trip(const settings& cfg) {
   return 4 * std::min(cfg.request_timeout, longest_wait / 4);
 }
 
-/// Stricter than for clients, which may be older than a renaming: a shared query does not show
-/// that the commands of two machines mean the same.
+/// Returns whether the commands of two machines have the same names. Machines of the same name may
+/// have renamed some. Their own names prove little, since they lack the namespace.
+bool have_same_commands(const detail::type_tree& x,
+                        const detail::type_tree& y) {
+  if (x.parts.empty() || y.parts.empty())
+    return false;
+  auto& own = x.parts[0].parts;
+  auto& other = y.parts[0].parts;
+  auto common = std::min(own.size(), other.size());
+  size_t equal = 0;
+  for (size_t i = 0; i < common; ++i)
+    equal += own[i].name == other[i].name ? 1 : 0;
+  return equal == common || (x.name == y.name && 2 * equal > common);
+}
+
+/// Stricter than for clients: a shared query does not show that the commands mean the same.
 bool are_named_alike(std::string_view ours, std::string_view theirs) {
   auto xs = detail::parse_versions(ours);
   auto ys = detail::parse_versions(theirs);
-  auto have_same_commands = [](auto& x, auto& y) {
-    if (x.parts.empty() || y.parts.empty())
-      return false;
-    auto& own = x.parts[0].parts;
-    auto& other = y.parts[0].parts;
-    auto name = &detail::type_tree::name;
-    auto ends = std::ranges::mismatch(own, other, {}, name, name);
-    return ends.in1 == own.end() || ends.in2 == other.end();
-  };
   for (auto& x : xs)
     for (auto& y : ys)
-      if (x.second.name == y.second.name
-          || have_same_commands(x.second, y.second))
+      if (have_same_commands(x.second, y.second))
         return true;
   return xs.empty() || ys.empty();
 }
@@ -220,7 +224,7 @@ bool courier::has_other_types(known_receiver& to,
     auto conflict = detail::type_conflict(expected, *to.types,
                                           detail::types_of::published_group);
     if (conflict.empty() && !are_named_alike(expected, *to.types))
-      conflict = "its state machine and its commands have other names";
+      conflict = "its commands have other names";
     to.compared = expected;
     to.has_other_types = !conflict.empty();
     if (to.has_other_types)
