@@ -163,6 +163,7 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
     channel_progress sent;
     inbox_progress got;
     std::string_view words;
+    const char* restored = "a";
   };
   for (auto& x :
        {row{{at(1), at(5), at(2)}, {at(1), at(2)}, ""},
@@ -177,14 +178,18 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
         row{{at(1), at(5), at(2), at(5)}, {at(1), at(2)}, ""},
         row{{at(1), at(5), at(2)}, {at(1), at(5), at(3)}, "refused"},
         row{{at(1), at(5), at(2)}, {at(1), at(5), {}, at(4)}, "returned"},
-        row{{at(1), at(5), at(2)}, {at(1), at(5), {}, at(3)}, ""}}) {
+        row{{at(1), at(5), at(2)}, {at(1), at(5), {}, at(3)}, ""},
+        row{{at(1), at(5), at(2)},
+            {at(1), at(5), {}, at(3)},
+            "cannot be checked",
+            "b"}}) {
     CAPTURE(x.words);
     std::map<group_address, summarized_group> all;
     auto got = x.got;
     got.address = hash_of("a");
     all["a"].messages.sent["b"][life] = {x.sent, at(3)};
     all["b"].messages.received[life] = got;
-    all["b"].is_restored = true;
+    all[x.restored].is_restored = true;
     auto found = messages_in_doubt(all);
     REQUIRE(found.size() == (x.words.empty() ? 0 : 1));
     CHECK((found.empty() || found[0].find(x.words) != std::string::npos));

@@ -40,8 +40,12 @@ streams_among(const std::map<group_address, summarized_group>& groups) {
   return result;
 }
 
+channel_position just_before(channel_position x) {
+  return {x.entry - 1, x.number - 1};
+}
+
 void add_doubts(const message_stream& stream, const both_sides& known,
-                std::vector<std::string>& result) {
+                bool is_receiver_restored, std::vector<std::string>& result) {
   auto& sent = known.of_sender.progress;
   auto& got = known.of_receiver;
   auto first = sent.first.entry ? sent.first : got.first;
@@ -50,7 +54,7 @@ void add_doubts(const message_stream& stream, const both_sides& known,
     if (after >= last)
       return;
     // Lower numbers belong to earlier lives.
-    after = std::max(after, {first.entry - 1, first.number - 1});
+    after = std::max(after, just_before(first));
     result.push_back(fmt::format(
       "The messages from {} to {} after number {} (entry {}) up to number {} "
       "(entry {}) {}.",
@@ -64,6 +68,11 @@ void add_doubts(const message_stream& stream, const both_sides& known,
       "have arrived, but the sender has got them back as undelivered");
   add(sent.sent, got.taken,
       "have arrived, but the sender no longer knows that it has sent them");
+  // The restore that has left this gap may have been undone since.
+  if (is_receiver_restored && got.without_gap_from > first)
+    add({}, std::min(sent.acknowledged, just_before(got.without_gap_from)),
+        "cannot be checked: the receiver has missed some, which came back or "
+        "were lost in an earlier restore");
   // The receiver answers "applied" for all messages up to its last one.
   auto waiting = known.of_sender.waiting;
   auto last = std::max(got.forgotten_refusal, got.without_gap_from);
@@ -114,7 +123,7 @@ messages_in_doubt(const std::map<group_address, summarized_group>& groups) {
     auto cut = from.messages.last_cut;
     if ((from.is_restored || to.is_restored)
         && (!cut || cut != to.messages.last_cut))
-      add_doubts(stream, known, result);
+      add_doubts(stream, known, to.is_restored, result);
   }
   return result;
 }
