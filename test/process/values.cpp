@@ -462,6 +462,8 @@ TEST_CASE("the values of a shortened new file come from the log") {
   overwriter writer{5};
   writer.write_bytes(servers, 8 << 20);
   fs::resize_file(servers.data_dir(1) + "/machine-state/2.values", 0);
+  // Must not make the loss final.
+  servers.client(1).post("/snapshot");
   await("the restart", [&] {
     return mentions(servers.log_of(1), "the log still has these values");
   });

@@ -196,10 +196,11 @@ private:
     if (auto count = folder_.disk().cut_files(); count > cut_files_) {
       folder_.check_names();
       // The next checkpoint would drop the entries that have these values.
-      if (cut_files_ == 0 && !folder_.lacks_listed_files())
+      if (scrub_for_cuts_ == 0 && !folder_.lacks_listed_files())
         cfg_.start_again(
           "a file of values was shortened, and the log still has these values");
       cut_files_ = count;
+      folder_.note_handled(count);
       scrub_for_cuts_ = upkeep_.scrubs.give();
     }
     if (upkeep_.scrubs.is_done(scrub_for_cuts_) && damage.size() == 0

@@ -55,6 +55,9 @@ bool checkpoint_view::read(raft::bytes& to, size_t wanted) {
 }
 
 void checkpoint_view::list_files(raft::bytes& to) {
+  if (values_->folder().has_new_cuts())
+    throw raft::in_machine::snapshot_postponed{
+      "a file of values was shortened"};
   auto& files = files_.emplace(values_->list_files(end_));
   listed_.clear();
   for (auto& x : files)

@@ -175,7 +175,7 @@ void upkeep_table::judge_checked(kv_state& state) {
       state.damage.erase(name);
     } else if (!is_good) {
       if (place.on_disk.file)
-        place.on_disk.file->is_damaged = true;
+        place.on_disk.file->note_damage(place.on_disk.offset, value);
       state.damage.add(name);
       // The page cache, or the store's memory, may also have the last good one.
       raft::bytes cached(value.size);

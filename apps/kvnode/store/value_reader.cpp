@@ -60,7 +60,7 @@ value_reader::read(const kv_state& from, const stored_record& x, bool is_kept,
   if (!is_intact(x.value, *found)) {
     value_name name{std::string{x.key}, x.modified};
     if (place.on_disk.file)
-      place.on_disk.file->is_damaged = true;
+      place.on_disk.file->note_damage(place.on_disk.offset, x.value);
     from.damage.add(name);
     throw damaged_value{
       (place.memory ? "the memory" : place.on_disk.file->name())

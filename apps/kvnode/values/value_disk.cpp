@@ -1,5 +1,7 @@
 #include "kvnode/values/value_disk.hpp"
 
+#include "kvnode/values/value_store.hpp"
+
 #include <caf/raft/state_machine.hpp>
 
 #include <fmt/format.h>
@@ -15,6 +17,7 @@
 #include <charconv>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
 #include <mutex>
 #include <system_error>
 #include <utility>
@@ -158,6 +161,8 @@ public:
   }
 
   void flush() override {
+    // A checkpoint is about to list this file.
+    look_for_cut();
     // The kernel reports a failure to only one of the threads that flush.
     std::lock_guard guard{flush_mutex_};
     if (cuts_ && flush_error_ == 0 && fdatasync(file_.fd) != 0)
@@ -169,14 +174,31 @@ public:
 
   bool is_lost() const override {
     look_for_cut();
-    return cuts_
-           && (is_cut_ || (!is_same_file(file_.fd, path_) && !was_put_back()));
+    return cuts_ && (is_cut_ || (!has_its_name() && !was_put_back()));
+  }
+
+  void note_damage(uint64_t offset, const value_ref& x) const override {
+    std::lock_guard guard{damage_mutex_};
+    last_damage_ = {offset, x};
+  }
+
+  bool has_its_name() const {
+    return is_same_file(file_.fd, path_);
   }
 
 private:
   bool was_put_back() const {
-    std::error_code is_missing;
-    return is_damaged && first_size_ > 0 && fs::exists(path_, is_missing);
+    std::unique_lock guard{damage_mutex_};
+    auto [offset, value] = last_damage_;
+    guard.unlock();
+    if (value.size == 0 || first_size_ == 0)
+      return false;
+    real_file named{number, path_, ::open(path_.c_str(), O_RDONLY | O_CLOEXEC),
+                    nullptr};
+    raft::bytes content(value.size);
+    return named.size() == first_size_
+           && named.read(offset, content, source::any)
+           && is_intact(value, content);
   }
 
   void look_for_cut() const {
@@ -218,6 +240,8 @@ private:
   std::string path_;
   open_descriptor file_;
   cut_counter cuts_;
+  mutable std::mutex damage_mutex_;
+  mutable std::pair<uint64_t, value_ref> last_damage_{};
   std::mutex flush_mutex_;
   int flush_error_ = 0;
   /// Zero if this process has created the file.
@@ -256,7 +280,15 @@ public:
 
   void remove(uint64_t number) override {
     check_directory();
-    fs::remove(path_of_values(data_dir_, number));
+    std::unique_lock guard{mutex_};
+    auto known = opened_.extract(number);
+    guard.unlock();
+    auto own = known ? known.mapped().lock() : nullptr;
+    auto path = path_of_values(data_dir_, number);
+    if (own && !own->has_its_name() && fs::exists(path))
+      fs::rename(path, path + ".foreign");
+    else
+      fs::remove(path);
   }
 
   void flush_names() override {
@@ -281,8 +313,11 @@ public:
 private:
   value_file_ptr open(uint64_t number, int flags) {
     auto path = path_of_values(data_dir_, number);
-    return std::make_shared<real_file>(number, path, open_or_throw(path, flags),
-                                       cuts_);
+    auto result = std::make_shared<real_file>(
+      number, path, open_or_throw(path, flags), cuts_);
+    std::lock_guard guard{mutex_};
+    opened_[number] = result;
+    return result;
   }
 
   /// Another directory at the same path is somebody else's.
@@ -298,6 +333,7 @@ private:
   std::string data_dir_;
   std::mutex mutex_;
   open_descriptor directory_{-1};
+  std::map<uint64_t, std::weak_ptr<real_file>> opened_;
   cut_counter cuts_ = std::make_shared<std::atomic<uint64_t>>(0);
 };
 

@@ -2,9 +2,10 @@
 
 // The files of values, as far as a simulation replaces them.
 
+#include "kvnode/values/value_ref.hpp"
+
 #include <caf/raft/bytes.hpp>
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -53,13 +54,15 @@ public:
 
   /// Whether somebody has removed, replaced or shortened the file, so that the next start would
   /// miss it. A shortened file stays lost when a write makes it longer. A damaged file of an
-  /// earlier process may be replaced: the next start then gets the copy that was put back.
+  /// earlier process may be replaced by a copy of the same size that lacks the damage.
   virtual bool is_lost() const = 0;
 
-  const uint64_t number;
+  /// The value at this offset has failed its checksum.
+  virtual void note_damage(uint64_t, const value_ref&) const {
+    // nop
+  }
 
-  /// One of its values has failed its checksum.
-  mutable std::atomic<bool> is_damaged = false;
+  const uint64_t number;
 };
 
 using value_file_ptr = std::shared_ptr<value_file>;
@@ -78,7 +81,7 @@ public:
 
   virtual value_file_ptr create(uint64_t number) = 0;
 
-  /// Does nothing if there is no such file.
+  /// Does nothing if there is no such file. If somebody has replaced it, their file is renamed.
   virtual void remove(uint64_t number) = 0;
 
   /// Makes the names of the new files durable.

@@ -140,6 +140,16 @@ public:
     return lacks_files_ || disk_->cut_files() > checked_cuts_;
   }
 
+  /// Whether a file was shortened, and nobody has decided yet where its values come from. A
+  /// checkpoint must wait, since it would drop them from the log.
+  bool has_new_cuts() const {
+    return disk_->cut_files() > handled_cuts_;
+  }
+
+  void note_handled(uint64_t cuts) {
+    handled_cuts_ = cuts;
+  }
+
   /// All values were checked after `value_disk::cut_files` had reached this number.
   void note_checked(uint64_t cuts) {
     checked_cuts_ = cuts;
@@ -176,6 +186,7 @@ private:
   std::atomic<bool> expects_checkpoint_ = true;
   std::atomic<bool> lacks_files_ = false;
   std::atomic<bool> uses_missing_files_ = false;
+  std::atomic<uint64_t> handled_cuts_ = 0;
   std::atomic<uint64_t> checked_cuts_ = 0;
 };
 

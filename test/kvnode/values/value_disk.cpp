@@ -1,6 +1,7 @@
 #include "kvnode/values/value_disk.hpp"
 
 #include "kvnode/values/disk_tasks.hpp"
+#include "kvnode/values/value_store.hpp"
 
 #include <doctest/doctest.h>
 
@@ -73,6 +74,24 @@ TEST_CASE("a file that somebody has shortened is lost") {
   fs::resize_file(opened->name(), 12);
   CHECK(written->is_lost());
   CHECK(disk->cut_files() == 3);
+}
+
+TEST_CASE("only a whole copy without the damage replaces a file") {
+  auto good = value_store::make(std::make_shared<value_folder>())->add("good");
+  for (auto [text, is_lost] :
+       {std::pair{"good rest", false}, {"good", true}, {"evil rest", true}}) {
+    data_directory home;
+    auto disk = member_disk(home.path);
+    disk->create(1)->write(0, raft::as_bytes("gaad rest"));
+    auto file = disk->open(1);
+    file->note_damage(0, good);
+    fs::remove(file->name());
+    std::ofstream{file->name()} << text;
+    CHECK(file->is_lost() == is_lost);
+    disk->remove(1);
+    CHECK(disk->list().empty());
+    CHECK(fs::exists(file->name() + ".foreign"));
+  }
 }
 
 TEST_CASE("a member leaves another directory at its path alone") {
