@@ -16,21 +16,30 @@ constexpr uint64_t least_promised_space = 2 << 10;
 
 struct value_sizes {
   size_t largest = 0;
-  /// At most, in the log and in the files of values.
-  uint64_t on_disk = 0;
+  uint64_t sum = 0;
+  /// How many puts keep their values, which copies them.
+  uint64_t kept = 0;
 };
 
-void add_sizes(const transaction& x, size_t max_value, value_sizes& to) {
+void add_sizes(const transaction& x, value_sizes& to) {
   for (auto* branch : {&x.success, &x.failure})
     for (auto& part : *branch) {
       if (auto* put = std::get_if<put_key>(&part)) {
         to.largest = std::max(to.largest, put->value.size());
-        // A kept value is copied.
-        to.on_disk += put->keeps_value ? max_value : 2 * put->value.size();
+        to.sum += put->value.size();
+        to.kept += put->keeps_value ? 1 : 0;
       } else if (auto* nested = std::get_if<transaction>(&part)) {
-        add_sizes(*nested, max_value, to);
+        add_sizes(*nested, to);
       }
     }
+}
+
+/// Returns the most that the log and the files of values grow.
+uint64_t space_for(const value_sizes& x, const server_facts& facts) {
+  auto copied = x.kept * facts.max_value;
+  if (x.kept > 1)
+    copied = std::min(copied, facts.content->usage().data_bytes);
+  return 2 * x.sum + copied;
 }
 
 /// An invalid request needs no entry in the log.
@@ -42,19 +51,20 @@ store_error refusal_of(const server_facts& facts, const store_rights& client,
   if (auto* x = std::get_if<transaction>(&request)) {
     if (auto error = check(*x, facts.max_parts); error != store_error::none)
       return error;
-    add_sizes(*x, facts.max_value, sizes);
+    add_sizes(*x, sizes);
     if (sizes.largest > facts.max_value)
       return store_error::value_too_large;
   }
   if (!may_send(client, request))
     return store_error::denied;
-  if (sizes.on_disk == 0 || !facts.content)
+  auto needed = facts.content ? space_for(sizes, facts) : 0;
+  if (needed == 0)
     return store_error::none;
   // The log may still have room, but a value that cannot be applied would hold up the deletes.
-  if (!facts.content->shared_state()->values->admits(sizes.on_disk))
+  if (!facts.content->shared_state()->values->admits(needed))
     return store_error::no_space;
-  if (sizes.on_disk >= least_promised_space)
-    space = facts.content->folder()->promise(sizes.on_disk);
+  if (needed >= least_promised_space)
+    space = facts.content->folder()->promise(needed);
   return store_error::none;
 }
 
