@@ -571,6 +571,21 @@ TEST_CASE_FIXTURE(offices,
   CHECK(std::ranges::count(text, '\n') == 1);
 }
 
+TEST_CASE_FIXTURE(offices, "a restore waits until the former group has ended") {
+  all.save(node_1, backup).value();
+  for (auto id : sim.ids())
+    sim.network().slow_down(id, server_id{5}, 500ms);
+  auto former = all.ask(node_1, in_catalog::list{"c"})->front().id;
+  REQUIRE(all.statuses().contains(former));
+  CHECK(all.restore(node_1, backup, {"c", true})->in_doubt == "");
+  CHECK_FALSE(all.statuses().contains(former));
+  INFO("a minority need not answer");
+  for (auto id : sim.ids())
+    sim.network().cut(id, server_id{3});
+  sim.run_for(15s);
+  CHECK(all.restore(node_1, backup, {"a", true})->in_doubt == "");
+}
+
 TEST_CASE_FIXTURE(offices, "messages go on after a restore by a slow clock") {
   deliver({"a", "b"});
   all.save(node_1, backup).value();

@@ -1,13 +1,11 @@
 #include "caf/raft/catalog/group_restorer.hpp"
 
-#include "caf/raft/cluster/group_health.hpp"
+#include "caf/raft/catalog/former_group.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
-#include "caf/raft/server/snapshot_export.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 namespace caf::raft::in_catalog {
 
@@ -90,8 +88,7 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
   if (ok)
     ok = co_await store(std::move(x));
   if (ok && is_last) {
-    co_await check_former_group();
-    ok = co_await publish();
+    ok = co_await publish_restored();
     // After other failures, the client may repeat the record.
     if (!ok && ok.error().code == errc::rejected)
       next_.head = nullptr;
@@ -238,41 +235,31 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
       + ok.error().text};
 }
 
-/// A majority that is cut off does not hear that it was replaced. This is no reason to refuse,
-/// since a restore is also the way back for a group whose nodes are lost.
-task<> group_restorer::check_former_group() {
-  auto former = catalog_.state.at(next_.command.name);
-  if (!former.id || former.id != next_.command.replaces)
-    co_return;
-  warnings_.erase(former.name);
-  if (judge_group(catalog_.state, former).has_data) {
-    group_actor member = members_.handles_of(former).client;
-    auto probe = commit_operation(self, member, op::close_session{}, {}, 1);
-    auto answer = co_await probe;
-    auto code = answer ? errc::none : answer.error().code;
-    if (code != errc::no_leader && code != errc::outcome_unknown)
-      co_return;
-  }
-  std::vector<uint64_t> nodes;
-  nodes.reserve(former.members.members.size());
-  for (auto& x : former.members.members)
-    nodes.push_back(x.id.value);
-  auto& text = warnings_[former.name]
-    = fmt::format("The former group {:?} has not answered. If any of its nodes "
-                  "({}) is cut off, stop that node: it may go on serving the "
-                  "former group, and those writes will be lost.",
-                  former.name, fmt::join(nodes, ", "));
-  catalog_.node.actors.say.warning(text);
+/// A former group that does not answer is no reason to refuse, since a restore is also the way
+/// back for a group whose nodes are lost.
+task<result_of<done>> group_restorer::publish_restored() {
+  auto name = next_.command.name;
+  if (auto listed = catalog_.state.at(name);
+      listed.id == next_.command.replaces)
+    next_.former = listed;
+  auto ok = co_await publish();
+  if (ok && next_.former.id)
+    ending_.emplace(name, await_end_of_group(self, catalog_.node,
+                                             std::exchange(next_.former, {})));
+  co_return ok;
 }
 
 task<result_of<std::string>> group_restorer::end(end_restore request) {
   auto result = co_await routing_.end(request);
-  if (result && !request.has_failed)
-    std::erase_if(warnings_, [&](auto& x) {
-      auto is_meant = request.only.empty() || request.only == x.first;
-      *result += is_meant ? x.second + "\n" : "";
-      return is_meant;
-    });
+  while (result && !request.has_failed) {
+    auto i = request.only.empty() ? ending_.begin()
+                                  : ending_.find(request.only);
+    if (i == ending_.end())
+      break;
+    auto check = ending_.extract(i);
+    auto warning = co_await check.mapped();
+    *result += warning.empty() ? "" : warning + "\n";
+  }
   co_return result;
 }
 

@@ -40,6 +40,8 @@ private:
     /// The number of parts that are on the disk.
     uint64_t stored = 0;
     std::shared_ptr<trial_load> trial{};
+    /// The group that it replaces, as the catalog has last listed it.
+    record former{};
     /// The answer to records that do not continue it.
     failure problem{errc::rejected, "the restore was interrupted. Repeat it"};
   };
@@ -52,7 +54,7 @@ private:
   void end_trial();
   task<> give_up(failure why);
   task<> begin_log();
-  task<> check_former_group();
+  task<result_of<done>> publish_restored();
   task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);
   task<result_of<done>> check_unchanged(record x, index_t last);
@@ -70,8 +72,8 @@ private:
   message_routing& routing_;
   bool is_busy_ = false;
   unfinished next_;
-  /// By their names: the warnings of replaced groups that may still serve.
-  std::map<std::string, std::string> warnings_;
+  /// By the names of the groups that restores have replaced: their `await_end_of_group`.
+  std::multimap<std::string, task<std::string>> ending_;
 };
 
 } // namespace caf::raft::in_catalog
