@@ -228,7 +228,8 @@ struct MemberRecord {
   # Releases up to 0.3.0 ignore these three, which change no replicated state.
 
   maxByMemory @8 :UInt64;
-  # Zero until the switch to version 4.
+  lacksSpace @9 :Bool;
+  # Both are zero until the switch to version 4.
 }
 
 struct LeaseAge {

@@ -535,6 +535,32 @@ TEST_CASE("a full disk during cleaning loses nothing, and ends by itself") {
   }
 }
 
+TEST_CASE("a member with space refuses values while a majority has none") {
+  cluster servers{{.faulty_disks = true, .args = value_options()}};
+  store_two_values(servers);
+  auto client = servers.client(1, seconds(120));
+  auto explains = [&](const char* text) {
+    return mentions(client.get("/explain").body, text);
+  };
+  for (size_t id : {2, 3})
+    servers.disk(id).set(DISK_FULL);
+  overwriter writer{3};
+  writer.write_bytes(servers, large_value / 2);
+  // A checkpoint has to write that value.
+  await("the news", [&] {
+    for (size_t id : {2, 3})
+      servers.client(id).post("/snapshot");
+    return explains("all members refuse values");
+  });
+  CHECK(client.put("/kv/a", "b").status == 507);
+  CHECK(client.remove("/kv/never-written").status == 404);
+  servers.disk(2).set(DISK_WELL);
+  await("a write", [&] { return writer.write(client); });
+  await("a warning", [&] { return explains("at 1 of the members"); });
+  servers.disk(3).set(DISK_WELL);
+  await("the all-clear", [&] { return !explains("members_lack_space"); });
+}
+
 // As in a migration, it takes the values from its log, and has more than fit into its memory.
 TEST_CASE("a start that writes all values anew outlasts a full disk") {
   cluster servers{

@@ -30,6 +30,18 @@ std::string forecast_of(const capacity_report& x) {
            : fmt::format(" At this rate it is full in {:.0f} h.", minutes / 60);
 }
 
+raft::finding finding_of(space_shortage x) {
+  auto text = fmt::format(
+    "The disk has no room for new values at {} of the members.", x.members);
+  if (x.stops_values)
+    text += " That is a majority, so all members refuse values.";
+  return {"members_lack_space",
+          x.stops_values ? raft::log_level::error : raft::log_level::warning,
+          text,
+          "Run kvctl health with the endpoints of all members to see which "
+          "ones. Free some space on their disks."};
+}
+
 } // namespace
 
 bool capacity_report::is_full() const {
@@ -98,6 +110,8 @@ std::vector<raft::finding> findings_of(const capacity_report& x) {
                    size_for_people(x.disk.free), size_for_people(x.own.by_disk),
                    size_for_people(x.store.data_bytes)),
        "Free some space on it, enlarge it, or delete keys."});
+  if (x.store.shortage.members > 0)
+    result.push_back(finding_of(x.store.shortage));
   return result;
 }
 

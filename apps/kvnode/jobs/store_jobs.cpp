@@ -137,6 +137,11 @@ public:
     is_stored_ = is_stored_ && is_up_to_date(told_, own_limits());
     if (is_stored_ || !ctx_.news.has_leader || is_busy())
       return;
+    // A member without space may be unable to read. And only a later entry can take its
+    // record back, since that record may not be committed yet.
+    has_lacked_space_ = has_lacked_space_ || own_limits().lacks_space;
+    if (has_lacked_space_)
+      return store(record(), [](auto) {});
     // A local copy could show a record that a later entry has replaced.
     send(raft::request_kind::query, describe_store{},
          [this](const store_result& x, raft::index_t) {
@@ -168,6 +173,7 @@ public:
     send(raft::request_kind::command, x,
          [this, then, limits = x.limits](auto&, raft::index_t entry) {
            told_ = limits;
+           has_lacked_space_ = limits.lacks_space;
            is_stored_ = true;
            then(entry);
          });
@@ -182,10 +188,12 @@ private:
         && !ctx_.cfg.changes->present().expects_values_on_disk)
       result.max_data = std::min(result.max_data,
                                  std::exchange(result.by_memory, 0));
+    result.lacks_space = result.lacks_space && result.by_memory != 0;
     return result;
   }
 
   bool is_stored_ = false;
+  bool has_lacked_space_ = false;
   member_limits told_;
 };
 

@@ -39,15 +39,18 @@ job keep_leases_and_history(const member_parts& member) {
         && !opts.ready_line.empty())
       opts.node.log_lines({raft::log_level::info, {}, opts.ready_line});
   };
+  auto limits = [facts, content = member.content] {
+    auto result = facts->capacity->report().own;
+    result.lacks_space = !content->shared_state()->values->refusal().empty();
+    return result;
+  };
   start_store_jobs(member.group, {.id = facts->member,
                                   .name = facts->name,
                                   .client_urls = facts->client_urls,
                                   .history = member.opts.history,
                                   .changes = facts->changes,
                                   .tell = tell,
-                                  .limits = [facts] {
-                                    return facts->capacity->report().own;
-                                  }});
+                                  .limits = limits});
   return {.reports = store_reporter(facts)};
 }
 

@@ -61,7 +61,8 @@ store_error refusal_of(const server_facts& facts, const store_rights& client,
   if (needed == 0)
     return store_error::none;
   // The log may still have room, but a value that cannot be applied would hold up the deletes.
-  if (!facts.content->shared_state()->values->admits(needed))
+  if (!facts.content->shared_state()->values->admits(needed)
+      || facts.content->usage().shortage.stops_values)
     return store_error::no_space;
   if (needed >= least_promised_space)
     space = facts.content->folder()->promise(needed);

@@ -25,8 +25,18 @@ struct member_limits {
   uint64_t by_disk = 0;
   /// The same without the values, by its memory. Needs version 4.
   uint64_t by_memory = 0;
+  /// It refuses the values of its own clients, for its disk. Needs `by_memory`.
+  bool lacks_space = false;
 
   bool operator==(const member_limits&) const = default;
+};
+
+/// The members that have told the others that they lack space.
+struct alignas(8) space_shortage {
+  uint32_t members = 0;
+  /// They are a majority. Then no member admits values, since those would use up the space that
+  /// this majority needs to free old values. Commands in the log are applied as ever.
+  bool stops_values = false;
 };
 
 /// In bytes.
@@ -41,6 +51,7 @@ struct cluster_limits {
   uint64_t history_memory = UINT64_MAX;
   /// The records in the result of one request.
   uint64_t result = UINT64_MAX;
+  space_shortage shortage{};
 };
 
 /// The smallest `max_data` and `by_memory` hold, since a member that lacks memory is killed. But
@@ -99,6 +110,7 @@ struct store_usage {
   /// As `store_size::memory`, and `cluster_limits::memory`.
   uint64_t memory_bytes = 0;
   uint64_t memory_limit = UINT64_MAX;
+  space_shortage shortage{};
 };
 
 } // namespace kvnode

@@ -72,6 +72,7 @@ void kv_content::publish_usage(bool has_refused) {
   memory_bytes_.store(size.memory, relaxed);
   history_memory_.store(state_->history_memory(), relaxed);
   memory_limit_.store(state_->limits().memory, relaxed);
+  shortage_.store(state_->limits().shortage, relaxed);
   history_bytes_.store(state_->history.bytes(), relaxed);
   limit_.store(state_->limits().data, relaxed);
   folder()->reserve_for(size.memory + state_->history_memory(),
@@ -89,6 +90,7 @@ store_usage kv_content::usage() const {
   result.deletes = deletes_;
   result.memory_bytes = memory_bytes_;
   result.memory_limit = memory_limit_;
+  result.shortage = shortage_;
   result.is_refusing = result.refusals > 0
                        && refused_room_
                             == result.limit - result.data_bytes

@@ -145,6 +145,7 @@ private:
   std::atomic<uint64_t> history_bytes_{0};
   std::atomic<uint64_t> history_memory_{0};
   std::atomic<uint64_t> memory_limit_{UINT64_MAX};
+  std::atomic<space_shortage> shortage_{};
   std::atomic<uint64_t> limit_{UINT64_MAX};
   std::atomic<uint64_t> refusals_{0};
   std::atomic<uint64_t> puts_{0};

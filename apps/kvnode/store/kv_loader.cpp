@@ -104,7 +104,7 @@ size_t kv_loader::numbers_of_next() const {
     case item::lease:
       return has_owners_ ? 6 : 4;
     case item::member:
-      return has_memory_ ? 6 : has_limits_ ? 5 : 3;
+      return has_memory_ ? 7 : has_limits_ ? 5 : 3;
     case item::user:
       return 6;
     case item::record:
@@ -152,7 +152,8 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
     member_records[id] = {std::string{first}, std::string{second}};
     if (has_limits_)
       member_records[id].limits = {numbers_[3], numbers_[4],
-                                   has_memory_ ? numbers_[5] : 0};
+                                   has_memory_ ? numbers_[5] : 0,
+                                   has_memory_ && numbers_[6] != 0};
     --member_records_left_;
   } else if (next_ == item::user) {
     take_user_change(first, second);

@@ -216,6 +216,7 @@ void fill(schema::MemberRecord::Builder to, const member_record& x) {
   to.setMaxData(x.limits.max_data);
   to.setMaxDataByDisk(x.limits.by_disk);
   to.setMaxByMemory(x.limits.by_memory);
+  to.setLacksSpace(x.limits.lacks_space);
   to.setWantsLeaseAges(x.wants_lease_ages);
   if (!x.lease_ages.empty())
     fill_each(to.initLeaseAges(length(x.lease_ages)), x.lease_ages, fill_age);
@@ -226,7 +227,8 @@ member_record read_member_record(schema::MemberRecord::Reader x) {
   return {raft::server_id{x.getId()},
           text(x.getName()),
           text(x.getClientUrls()),
-          {x.getMaxData(), x.getMaxDataByDisk(), x.getMaxByMemory()},
+          {x.getMaxData(), x.getMaxDataByDisk(), x.getMaxByMemory(),
+           x.getLacksSpace()},
           x.getWantsLeaseAges(),
           read_each(x.getLeaseAges(), read_age),
           raft::term_t{x.getTimedIn()}};

@@ -110,7 +110,7 @@ void kv_view::write_head() {
     if (has_limits)
       add_numbers(head_, {x.limits.max_data, x.limits.by_disk});
     if (has_memory)
-      add_numbers(head_, {x.limits.by_memory});
+      add_numbers(head_, {x.limits.by_memory, uint64_t{x.limits.lacks_space}});
     add(head_, x.name);
     add(head_, x.client_urls);
   }

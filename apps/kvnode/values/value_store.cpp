@@ -304,7 +304,9 @@ bool value_store::has_shrunk() const {
 }
 
 std::string value_store::refusal() const {
-  auto result = trouble().writing;
+  std::unique_lock guard{mutex_};
+  auto result = last_failure_;
+  guard.unlock();
   if (result.empty() && folder_->lacks_space() && !is_copying_
       && !folder_->awaits_checkpoint())
     return "the disk has no more room than it needs to free old values";

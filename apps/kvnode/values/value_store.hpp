@@ -247,6 +247,8 @@ private:
   uint64_t round_ = 0;
   uint64_t finished_round_ = 0;
   troubles trouble_;
+  /// As `troubles::writing`, but it lasts while the writer tries again.
+  std::string last_failure_;
 
   // These can be read without the mutex.
   std::atomic<uint64_t> end_of_full_blocks_ = 0;

@@ -62,7 +62,7 @@ bool value_store::write_step() {
   } catch (const std::system_error& x) {
     if (may_pass(x, must_flush) && cfg_.runner) {
       guard.lock();
-      trouble_.writing = x.what();
+      trouble_.writing = last_failure_ = x.what();
       return false;
     }
     has_failed_ = true;
@@ -101,7 +101,7 @@ void value_store::write_piece(uint64_t position, raft::bytes_view piece) {
     to.size = tail_size_;
     to.stored_bytes += piece.size();
     written_ = added.end();
-    trouble_.writing.clear();
+    trouble_.writing = last_failure_ = {};
   }
   forget_written_blocks();
   if (added.offset == 0)
@@ -121,7 +121,7 @@ void value_store::flush_files() {
   tail_size_ = (tail_size_ + page_of_disk - 1) / page_of_disk * page_of_disk;
   flushed_ = written_.load();
   std::lock_guard guard{mutex_};
-  trouble_.writing.clear();
+  trouble_.writing = last_failure_ = {};
 }
 
 /// @param up_to The blocks before this position go even if there is memory for them.

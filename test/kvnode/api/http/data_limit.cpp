@@ -65,6 +65,17 @@ TEST_CASE("the smallest memory limits a cluster, and the disks of a majority") {
   CHECK(of_one.result == 100 << 20);
 }
 
+TEST_CASE("only a majority of several members stops values") {
+  auto stops = [](const std::vector<member_limits>& xs) {
+    return limits_of_cluster(xs).shortage.stops_values;
+  };
+  member_limits full{.lacks_space = true};
+  CHECK(stops({full, full, {}}));
+  CHECK_FALSE(stops({full, {}, {}}));
+  CHECK_FALSE(stops({full, {}}));
+  CHECK_FALSE(stops({full}));
+}
+
 TEST_CASE("a member tells a new limit, but not each change of its disk") {
   CHECK(is_up_to_date({5, 800}, {5, 900}));
   CHECK(is_up_to_date({5, 0}, {5, 0}));
