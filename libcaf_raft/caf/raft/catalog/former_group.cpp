@@ -80,7 +80,7 @@ private:
   }
 
   void finish(std::string warning) {
-    post(self_, reply_to_, outcome{.text = std::move(warning)});
+    post(self_, reply_to_, outcome{.id = {}, .text = std::move(warning)});
     self_->quit();
   }
 
