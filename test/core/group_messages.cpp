@@ -28,7 +28,7 @@ struct sender_fixture {
                   const in_machine::outgoing_message& x = {bytes(1)}) {
     channel_id result;
     for (size_t i = 0; i < count; ++i)
-      result = sent.add(life, ++entry, "north", x);
+      result = sent.add(life, {{}, ++entry}, "north", x);
     return result;
   }
 
@@ -60,6 +60,12 @@ TEST_CASE(
   CHECK(!offer(got, 2, 0));
   INFO("a restored receiver continues after the messages that it has lost");
   CHECK(offer(got, 100, 0));
+}
+
+TEST_CASE("a receiver does not vouch for messages before its first one") {
+  inbox got;
+  offer(got, 1, 0);
+  CHECK(got.all().at(life).progress.without_gap_from == at(1));
 }
 
 TEST_CASE("a receiver keeps a receipt until the sender has settled it") {
@@ -164,6 +170,7 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
     inbox_progress got;
     std::string_view words;
     const char* restored = "a";
+    size_t lines = 1;
   };
   for (auto& x :
        {row{{at(1), at(5), at(2)}, {at(1), at(2)}, ""},
@@ -177,8 +184,15 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
         row{{at(1), at(5), at(2), at(5)}, {at(1), at(3)}, "got them back"},
         row{{at(1), at(5), at(2), at(5)}, {at(1), at(2)}, ""},
         row{{at(1), at(5), at(2)}, {at(1), at(5), at(3)}, "refused"},
-        row{{at(1), at(5), at(2)}, {at(1), at(5), {}, at(4)}, "returned"},
-        row{{at(1), at(5), at(2)}, {at(1), at(5), {}, at(3)}, ""},
+        row{
+          {at(1), at(5), at(2)}, {at(1), at(5), {}, at(4)}, "returned", "a", 2},
+        row{
+          {at(1), at(5), at(2)}, {at(1), at(5), {}, at(3)}, "has missed some"},
+        row{{at(1), at(5), at(2)},
+            {at(1), {index_t{4}, 3, term_t{2}}},
+            "never committed"},
+        row{
+          {at(1), at(5), at(2)}, {at(1), {index_t{4}, 3, term_t{2}}}, "", "b"},
         row{{at(1), at(5), at(2)},
             {at(1), at(5), {}, at(3)},
             "cannot be checked",
@@ -191,8 +205,8 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
     all["b"].messages.received[life] = got;
     all[x.restored].is_restored = true;
     auto found = messages_in_doubt(all);
-    REQUIRE(found.size() == (x.words.empty() ? 0 : 1));
-    CHECK((found.empty() || found[0].find(x.words) != std::string::npos));
+    REQUIRE(found.size() == (x.words.empty() ? 0 : x.lines));
+    CHECK((found.empty() || found.back().find(x.words) != std::string::npos));
   }
 }
 
@@ -222,7 +236,7 @@ public:
       case 4:
         return deliver(rng_() % 2 == 0);
       default:
-        from_.messages.sent.add(life_, ++entry_, "b", {});
+        from_.messages.sent.add(life_, {{}, ++entry_}, "b", {});
         from_.entries.insert(entry_.value);
     }
   }

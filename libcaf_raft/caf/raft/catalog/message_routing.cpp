@@ -7,6 +7,23 @@
 
 namespace caf::raft::in_catalog {
 
+namespace {
+
+/// Returns whether a group has exchanged messages with one that is not among these.
+bool has_other_partners(const core::message_summary& x,
+                        const std::set<uint64_t>& known) {
+  return std::ranges::any_of(
+           x.sent,
+           [&](auto& y) {
+             return y.first.id && !known.contains(core::hash_of(y.first));
+           })
+         || std::ranges::any_of(x.received, [&](auto& y) {
+              return y.second.taken.entry && !known.contains(y.second.address);
+            });
+}
+
+} // namespace
+
 message_routing::message_routing(catalog_copy& catalog, local_members& members)
   : self(catalog.self),
     catalog_(catalog),
@@ -143,7 +160,9 @@ message_routing::find_doubts(std::set<std::string> restored,
     asked.emplace(x.id, commit_operation(self, x.member, with_all, successors));
   std::map<core::group_address, core::summarized_group> groups;
   std::vector<std::string> result;
+  std::set<uint64_t> known;
   for (auto& x : asked) {
+    known.insert(core::hash_of(x.first));
     auto answer = co_await x.second;
     if (auto found = answer ? core::decode_summary(answer->answer)
                             : std::nullopt)
@@ -153,8 +172,16 @@ message_routing::find_doubts(std::set<std::string> restored,
         "Group {} has not answered, so its messages are not checked.",
         to_string(x.first)));
   }
-  if (state.has_removed
-      && (!is_whole_backup || restored.size() < groups.size()))
+  for (auto& [name, x] : state.restoring)
+    known.insert(core::hash_of(name));
+  auto is_partial = !is_whole_backup || restored.size() < groups.size();
+  for (auto& [address, x] : groups)
+    if (is_partial && x.is_restored && has_other_partners(x.messages, known))
+      result.push_back(fmt::format(
+        "Group {} has exchanged messages with groups that were removed, or "
+        "that this node does not run. These messages are not checked.",
+        to_string(address)));
+  if (state.has_removed && is_partial)
     result.emplace_back(
       "The messages of removed groups are not checked. If you have used a name "
       "again, a line with that name may be about the removed group.");

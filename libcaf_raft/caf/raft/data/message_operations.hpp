@@ -26,6 +26,8 @@ struct channel_position {
   index_t entry{};
   /// Counts the messages of the channel, from one.
   uint64_t number = 0;
+  /// That of the entry. A recovery may keep other entries than the group has committed.
+  term_t term{};
 
   constexpr auto operator<=>(const channel_position&) const = default;
 };

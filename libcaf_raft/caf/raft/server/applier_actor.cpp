@@ -272,7 +272,7 @@ void applier_state::work() {
 
 void applier_state::apply(const entry& entry, entries_applied& report) {
   applied_answer result{entry.id(), {}};
-  sending_entry_ = entry.index();
+  sending_entry_ = entry.id();
   if (entry.kind() == entry_kind::command)
     result.answer = run_command({entry.index(), entry.term(), time_},
                                 entry.payload(), self_ != nullptr);

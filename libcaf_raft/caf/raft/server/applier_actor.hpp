@@ -218,7 +218,7 @@ private:
 
   group_life life_;
   /// The entry that is being applied; none between entries.
-  index_t sending_entry_;
+  entry_id sending_entry_;
 
   /// What the server's courier has got, and may need.
   struct courier_view {

@@ -12,7 +12,7 @@ namespace caf::raft {
 
 void applier_state::send(const core::group_address& to,
                          in_machine::outgoing_message x) {
-  if (!sending_entry_)
+  if (!sending_entry_.index)
     throw std::logic_error{"only apply and upgrade may send messages"};
   ledger_.is_used = true;
   auto id = ledger_.messages.sent.add(life_, sending_entry_, to, std::move(x));

@@ -30,7 +30,7 @@ uint64_t hash_of(const group_address& x) {
   return result;
 }
 
-channel_id channels::add(group_life life, index_t entry,
+channel_id channels::add(group_life life, entry_id entry,
                          const group_address& to,
                          in_machine::outgoing_message x) {
   auto overflows = total_.full > 0 && is_full(to);
@@ -40,7 +40,7 @@ channel_id channels::add(group_life life, index_t entry,
     all_[id] = {to, overflows};
   }
   auto& queue = all_.at(id);
-  channel_position position{entry, ++queue.last_number};
+  channel_position position{entry.index, ++queue.last_number, entry.term};
   auto& progress = queue.progress[life];
   if (!progress.first.entry)
     progress.first = position;

@@ -90,7 +90,7 @@ public:
   };
 
   /// Adds a message to the channel for its receiver, or to a second one if that is full.
-  channel_id add(group_life life, index_t entry, const group_address& to,
+  channel_id add(group_life life, entry_id entry, const group_address& to,
                  in_machine::outgoing_message x);
 
   size_t backlog(const group_address& to) const;

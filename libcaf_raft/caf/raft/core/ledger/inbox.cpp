@@ -39,7 +39,8 @@ void inbox::take(const op::deliver& x, const receipt& result) {
   auto& [progress, receipts] = all_.at(x.sender);
   if (!progress.first.entry)
     progress.first = x.position;
-  if (x.position.number != progress.taken.number + 1)
+  // A sender counts from one again if all earlier messages have come back without a route.
+  if (!progress.taken.entry || x.position.number != progress.taken.number + 1)
     progress.without_gap_from = x.position;
   progress.taken = x.position;
   progress.address = x.from.address;

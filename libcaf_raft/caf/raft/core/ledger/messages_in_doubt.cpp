@@ -44,8 +44,9 @@ channel_position just_before(channel_position x) {
   return {x.entry - 1, x.number - 1};
 }
 
+/// @param may_be_recovered The sender's state may come from entries that were never committed.
 void add_doubts(const message_stream& stream, const both_sides& known,
-                bool is_receiver_restored, std::vector<std::string>& result) {
+                bool may_be_recovered, std::vector<std::string>& result) {
   auto& sent = known.of_sender.progress;
   auto& got = known.of_receiver;
   auto first = sent.first.entry ? sent.first : got.first;
@@ -69,16 +70,24 @@ void add_doubts(const message_stream& stream, const both_sides& known,
   add(sent.sent, got.taken,
       "have arrived, but the sender no longer knows that it has sent them");
   // The restore that has left this gap may have been undone since.
-  if (is_receiver_restored && got.without_gap_from > first)
+  if (got.without_gap_from > first)
     add({}, std::min(sent.acknowledged, just_before(got.without_gap_from)),
         "cannot be checked: the receiver has missed some, which came back or "
         "were lost in an earlier restore");
   // The receiver answers "applied" for all messages up to its last one.
   auto waiting = known.of_sender.waiting;
+  auto settled = std::max(sent.acknowledged, sent.returned);
+  // Of two logs that end in the same term, one begins with the other.
+  if (may_be_recovered && waiting.entry && got.taken > settled
+      && got.taken.term != sent.sent.term)
+    add(
+      settled, got.taken,
+      "cannot be checked: the sender's copy may have entries that were never "
+      "committed, so the receiver may have got other messages in their place");
   auto last = std::max(got.forgotten_refusal, got.without_gap_from);
   if (waiting.entry
       && (waiting <= got.forgotten_refusal || waiting < got.without_gap_from))
-    add(std::max(sent.acknowledged, sent.returned), std::min(last, sent.sent),
+    add(settled, std::min(last, sent.sent),
         "may have been refused or returned, but the sender will take them as "
         "delivered");
 }
@@ -123,7 +132,7 @@ messages_in_doubt(const std::map<group_address, summarized_group>& groups) {
     auto cut = from.messages.last_cut;
     if ((from.is_restored || to.is_restored)
         && (!cut || cut != to.messages.last_cut))
-      add_doubts(stream, known, to.is_restored, result);
+      add_doubts(stream, known, from.is_restored && !cut, result);
   }
   return result;
 }
