@@ -68,6 +68,9 @@ std::string name_of(const in_machine::group_address& x) {
   return x.id ? to_string(x.id) : x.name;
 }
 
+/// Stands for a program that was changed without a new version.
+bool forgets_letters = false;
+
 struct office_v1 {
   using commands = list<write, letter, in_machine::undelivered<letter>,
                         in_machine::answered<letter, int64_t>>;
@@ -81,7 +84,7 @@ struct office_v1 {
       if (x.asks) {
         kept.asked[x.to].push_back(next.number);
         outbox.ask(address_of(x.to), next);
-      } else {
+      } else if (!forgets_letters) {
         outbox.send(address_of(x.to), next);
       }
     }
@@ -439,6 +442,17 @@ TEST_CASE_FIXTURE(offices, "a message that an operator skips is refused") {
   all.await_messages(60s).value();
   CHECK(of("a").reasons == std::vector{delivery_failure::refused});
   CHECK(of("b").got["a"] == numbers{2});
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a member halts if it sends other messages than before") {
+  deliver({"a", "b"});
+  crash(3);
+  forgets_letters = true;
+  sim.start(server_id{3});
+  sim.run_for(10s);
+  forgets_letters = false;
+  CHECK(contains(findings(), "that this member has not sent"));
 }
 
 TEST_CASE_FIXTURE(offices, "no client can send a notice") {

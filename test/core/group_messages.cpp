@@ -89,6 +89,11 @@ TEST_CASE_FIXTURE(sender_fixture, "a sender settles only its first messages") {
   CHECK(sent.settle(life, {id, {}, at(1), at(2)}));
   CHECK(!sent.settle(life, {id, {}, at(1), at(2)}));
   CHECK(sent.backlog("north") == 1);
+  CHECK(sent.knows({id, {}, at(1), at(2)}));
+  CHECK(sent.knows({id, {}, at(3), at(3)}));
+  CHECK(!sent.knows({id, {}, at(3), {index_t{4}, 3}}));
+  CHECK(!sent.knows({id, {}, at(3), at(4)}));
+  CHECK(!sent.knows({id + 1, {}, at(1), at(1)}));
   INFO("and keeps nothing for a receiver that it has never found");
   CHECK(sent.settle(life, {id, {}, at(3), at(3)}));
   CHECK(sent.all().empty());

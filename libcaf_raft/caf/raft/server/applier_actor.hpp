@@ -129,6 +129,7 @@ private:
   void look_at_all_channels();
   void hand_out_batches();
   outbox_counts count_messages() const;
+  bool check_sent(const settled_range& x);
   bool settle(const settled_range& x);
   void end_hold(as_client::session_id id);
   void apply(const op::deliver& x, operation_call& call);

@@ -2,6 +2,8 @@
 #include "caf/raft/core/ledger/messages_in_doubt.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 
+#include <fmt/format.h>
+
 #include <stdexcept>
 
 // The applier's part in messages between groups (docs/internals/messages.md).
@@ -115,6 +117,29 @@ void applier_state::apply(const op::route& x, operation_call&) {
   ledger_.messages.sent.route(life_, x);
 }
 
+/// Messages cannot be taken back. A member that went on with other ones would deliver some
+/// twice, and miss the notices of others.
+bool applier_state::check_sent(const settled_range& x) {
+  if (is_halted_ || ledger_.messages.sent.knows(x))
+    return !is_halted_;
+  auto problem = fmt::format(
+    "the group has settled a message of entry {} that this member has not sent",
+    x.last.entry.value);
+  if (env_.skipped.empty())
+    fail(problem,
+         "the state machine sends other messages than it did before. Start the "
+         "former program, and make the change in a new version");
+  else if (!env_.catalog && self_ != nullptr)
+    fail(problem,
+         "a skipped entry had already led to messages. Start the members "
+         "without skipping it, and correct the program instead");
+  else // A catalog cannot take a skip back, and a recovery is the last resort.
+    env_.say.error(
+      problem
+      + ". The messages after the skipped entry may be lost or applied twice");
+  return false;
+}
+
 bool applier_state::settle(const settled_range& x) {
   auto& all = ledger_.messages;
   // Overflow concerns no other group.
@@ -128,10 +153,13 @@ bool applier_state::settle(const settled_range& x) {
 
 void applier_state::apply(const op::acknowledge&, operation_call& call) {
   for (auto& x : core::items_in<settled_range>(call.items))
-    settle(x);
+    if (check_sent(x))
+      settle(x);
 }
 
 void applier_state::apply(const op::notify& x, operation_call& call) {
+  if (!check_sent(x.range))
+    return;
   if (x.is_shortened == 0) {
     if (settle(x.range))
       run_command(call.entry, call.command);

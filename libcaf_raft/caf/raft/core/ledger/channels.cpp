@@ -1,5 +1,7 @@
 #include "caf/raft/core/ledger/channels.hpp"
 
+#include <algorithm>
+
 namespace caf::raft::core {
 
 namespace {
@@ -81,6 +83,16 @@ void channels::forget_routes(const successors& all) {
   for (auto& [id, x] : all_)
     if (auto i = all.find(hash_of(x.to)); i != all.end() && x.route < i->second)
       x.routed_in = {};
+}
+
+bool channels::knows(const settled_range& x) const {
+  auto i = all_.find(x.channel);
+  if (i == all_.end())
+    return x.channel <= last_;
+  auto& queue = i->second;
+  return x.last.number <= queue.last_number - queue.messages.size()
+         || std::ranges::find(queue.messages, x.last, &queued_message::position)
+              != queue.messages.end();
 }
 
 bool channels::settle(group_life life, const settled_range& x) {

@@ -103,6 +103,10 @@ public:
   /// Takes away the routes to groups that were replaced.
   void forget_routes(const successors& all);
 
+  /// Returns false if the last message of the range is neither settled nor waiting. The leader
+  /// that has settled it has then sent other messages than this member.
+  bool knows(const settled_range& x) const;
+
   /// Removes messages, and a channel that has never had a route with its last one.
   /// @returns False if the range is outdated. Nothing is changed then.
   bool settle(group_life life, const settled_range& x);
