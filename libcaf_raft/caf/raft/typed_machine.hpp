@@ -60,10 +60,17 @@ void describe_encoded(type_tree& section) {
 /// Returns false if the older type of a request cannot hold this value of the newer type.
 template <class Old, class New>
 bool fits_into([[maybe_unused]] bytes_view encoded) {
-  if constexpr (
-    std::is_same_v<
-      Old, New> || !uses_fields<codec<Old>> || !uses_fields<codec<New>>) {
+  if constexpr (std::is_same_v<Old, New> || notice_type<New>) {
     return true;
+  } else if constexpr (!uses_fields<codec<Old>> || !uses_fields<codec<New>>) {
+    New sent{};
+    Old applied{};
+    New kept{};
+    // Bytes that the newer type refuses are from an older client.
+    return !codec<New>::decode(encoded, sent)
+           || (codec<Old>::decode(encoded, applied)
+               && codec<New>::decode(codec<Old>::encode(applied), kept)
+               && codec<New>::encode(kept) == codec<New>::encode(sent));
   } else {
     auto encode = [](auto& x) {
       field_writer out;
