@@ -26,6 +26,12 @@ timespan time_for_trip(const settings& cfg) {
   return 4 * std::min(cfg.request_timeout, longest_wait / 4);
 }
 
+/// Several notices of one kind are named by their whole types (`name_by_types`).
+bool is_notice(const detail::type_tree& command) {
+  return command.name == "undelivered" || command.name == "answered"
+         || command.name.starts_with("caf_raft_in_machine_");
+}
+
 /// Returns whether the commands of two machines have the same names. Machines of the same name may
 /// have renamed some. Their own names prove little, since they lack the namespace.
 bool have_same_commands(const detail::type_tree& x,
@@ -34,10 +40,15 @@ bool have_same_commands(const detail::type_tree& x,
     return false;
   auto& own = x.parts[0].parts;
   auto& other = y.parts[0].parts;
-  auto common = std::min(own.size(), other.size());
+  size_t common = 0;
   size_t equal = 0;
-  for (size_t i = 0; i < common; ++i)
+  for (size_t i = 0; i < std::min(own.size(), other.size()); ++i) {
+    // All senders have notices.
+    if (is_notice(own[i]) && is_notice(other[i]))
+      continue;
+    ++common;
     equal += own[i].name == other[i].name ? 1 : 0;
+  }
   return equal == common || (x.name == y.name && 2 * equal > common);
 }
 
