@@ -170,8 +170,16 @@ TEST_CASE_FIXTURE(lone_node, "a client has the rights of its token") {
 }
 
 TEST_CASE_FIXTURE(lone_node, "a client refuses addresses of different groups") {
-  for (uint64_t id : {1, 2}) {
-    auto group = here->spawn_group<counter>({}, group_id{id}).value();
+  std::vector<group_of<counter>> groups;
+  SUBCASE("with ids") {
+    for (uint64_t id : {1, 2})
+      groups.push_back(here->spawn_group<counter>({}, group_id{id}).value());
+  }
+  SUBCASE("of a catalog") {
+    for (auto* name : {"a/1", "b/1"})
+      groups.push_back(ask(catalog, in_catalog::open{name}).value());
+  }
+  for (auto& group : groups) {
     at.push_back("127.0.0.1:"
                  + std::to_string(*publish_group(group, 0, "127.0.0.1")));
   }

@@ -152,13 +152,15 @@ struct symptoms {
   std::vector<stalled_messages> stalled_receivers{};
   /// Some of the other groups that this node leads and that have stalled receivers.
   std::vector<group_id> stalled_senders{};
+  /// Empty outside of a catalog. Unlike its id, a group's name outlasts a restore.
+  std::string group_name{};
 
   CAF_RAFT_ALL_MEMBERS(is_remote, election_timeout, is_removed, is_loading,
                        connections, votes, log_waits, oldest_request,
                        query_runs, takes_snapshot, snapshot_problem,
                        transfer_to, snapshots_sent, slow_learners, list_problem,
                        is_leader_unreachable, commit_waits, is_machine_stuck,
-                       outbox, stalled_receivers, stalled_senders)
+                       outbox, stalled_receivers, stalled_senders, group_name)
 };
 
 } // namespace caf::raft

@@ -1,6 +1,6 @@
 #include "caf/raft/remote/group_router.hpp"
 
-#include "caf/raft/catalog.hpp"
+#include "caf/raft/core/ledger/channels.hpp"
 #include "caf/raft/wire/configuration_codec.hpp"
 
 #include <map>
@@ -13,9 +13,10 @@ namespace caf::raft {
 namespace {
 
 remote_answer probe_answer(status& x) {
+  auto& name = x.symptoms.group_name;
   remote_answer result{.term = x.term.value,
-                       .index = x.group < in_catalog::own_group ? x.group.value
-                                                                : 0,
+                       .index = name.empty() ? x.group.value
+                                             : core::hash_of(name),
                        .leader = x.leader.value,
                        .leads = x.role == role_name::leader,
                        .types = std::move(x.types),

@@ -332,6 +332,7 @@ private:
     result.machine_version = versions_;
     result.waiting_for = no_member_text;
     result.symptoms.is_remote = true;
+    result.symptoms.group_name = group_.name;
     if (msg.connections)
       for (auto& [address, x] : endpoints_)
         result.symptoms.connections.push_back(

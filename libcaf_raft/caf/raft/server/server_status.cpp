@@ -172,6 +172,7 @@ void server_state::add_symptoms(symptoms& to) const {
   to.query_runs = open_.busy_for(now_);
   to.is_machine_stuck = machine_watch_.is_stuck();
   to.outbox = outbox_;
+  to.group_name = env_.name;
   if (courier_)
     to.stalled_receivers = courier_->stalled();
   to.stalled_senders = env_.directory->stalled_besides(env_.group);
