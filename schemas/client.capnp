@@ -79,8 +79,8 @@ struct ClientAnswer {
 
   term @6 :UInt64;
   index @7 :UInt64;
-  # The entry of a command; after a probe, the term of the member, and the id of its group
-  # unless that is in a catalog.
+  # The entry of a command; after a probe, the term of the member, and the id of its group,
+  # or the hash of its name if it is in a catalog.
 
   stamp @8 :Freshness;
   # After a query.

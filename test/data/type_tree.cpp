@@ -169,6 +169,36 @@ struct caf::raft::codec<encoded> {
   }
 };
 
+namespace {
+
+/// Its codec ignores further bytes, and takes missing ones for zeros.
+template <size_t Size>
+struct lenient {
+  bytes content;
+};
+
+} // namespace
+
+template <size_t Size>
+struct caf::raft::codec<lenient<Size>> {
+  static bytes encode(const lenient<Size>& x) {
+    return x.content;
+  }
+
+  static bool decode(bytes_view from, lenient<Size>& to) {
+    to.content.assign(from.begin(), from.end());
+    to.content.resize(Size);
+    return true;
+  }
+};
+
+TEST_CASE("a new field is noticed in a type with its own codec") {
+  auto fits = caf::raft::detail::fits_into<lenient<1>, lenient<2>>;
+  CHECK(fits(bytes{std::byte{1}}));
+  CHECK(fits(bytes{std::byte{1}, std::byte{0}}));
+  CHECK(!fits(bytes{std::byte{1}, std::byte{2}}));
+}
+
 TEST_CASE("the description of a machine does not change") {
   using state = std::map<std::string, std::optional<std::chrono::seconds>>;
   using command = box<std::variant<std::monostate, add, bool>>;
