@@ -266,7 +266,7 @@ TEST_CASE(
 
 TEST_CASE("a restored member notices that a namesake of a founder has ended") {
   auto env = node_fixture::unformed(1);
-  auto state = std::make_shared<restored_state>();
+  auto state = std::make_shared<in_machine::restored_state>();
   state->cluster = cluster_id{0x1234'5678'0000'0000};
   env.restored = state;
   node_fixture f{env};

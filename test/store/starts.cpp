@@ -99,7 +99,8 @@ public:
       // The simulated disk knows whether the member has joined.
       auto state = *node.restored;
       state.on_joined = nullptr;
-      node.restored = std::make_shared<const raft::restored_state>(state);
+      node.restored
+        = std::make_shared<const raft::in_machine::restored_state>(state);
     }
     sim.give_node_settings(node.id, node);
     sim.start(node.id);

@@ -274,8 +274,8 @@ bool operator_agrees() {
 }
 
 int recover_from(const recover_options& xs) {
-  auto from = raft::offline::examine(with_repair_folders(xs.directories),
-                                     xs.lost, note_missing_values)
+  auto from = raft::offline::examine_with(with_repair_folders(xs.directories),
+                                          xs.lost, note_missing_values)
                 .value();
   auto& first = xs.directories.front();
   if (auto home = home_of(first); !equivalent(home, first))

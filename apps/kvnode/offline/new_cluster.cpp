@@ -54,7 +54,7 @@ raft::cluster_id id_for_restored(replayed_store& from, version_t revision,
   from.move_beginning(version_t{uint64_t{1} << 62});
   auto digest = from.digest(source);
   from.move_beginning(revision);
-  return raft::restored_cluster_id(digest, std::random_device{}());
+  return raft::in_machine::restored_cluster_id(digest, std::random_device{}());
 }
 
 /// @returns A line for the operator if the note could not be written.

@@ -196,8 +196,8 @@ void note_joined(const std::string& data_dir, restore_note note,
   }
 }
 
-raft::restored_state open_restored(const raft::node_settings& cfg,
-                                   const restore_note& note) {
+raft::in_machine::restored_state open_restored(const raft::node_settings& cfg,
+                                               const restore_note& note) {
   const auto& data_dir = cfg.data_dir;
   std::shared_ptr source
     = raft::offline::stopped_member::open(state_folder_in(data_dir)).value();
@@ -342,7 +342,8 @@ void offer_restored_state(raft::node_settings& cfg) {
     cfg.bootstrap_wait = std::max<raft::timespan>(
       cfg.bootstrap_wait, 2 * raft::usual_bootstrap_wait);
   }
-  cfg.restored = std::make_shared<const raft::restored_state>(std::move(state));
+  cfg.restored = std::make_shared<const raft::in_machine::restored_state>(
+    std::move(state));
   if (is_as_printed) {
     cfg.cluster = {};
     cfg.join = false;

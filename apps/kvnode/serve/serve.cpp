@@ -28,6 +28,7 @@
 #include <caf/raft/node.hpp>
 #include <caf/raft/support/repeated_task.hpp>
 #include <caf/raft/support/tcp_socket.hpp>
+#include <caf/raft/support/tls_context.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -362,7 +363,7 @@ int run_member(const process_parts& process) {
     return complain(node.error().text);
   refuse_unsettled_restore(opts.node.data_dir);
   mark_as_migrated(opts);
-  (*node)->report_certificate(process.files.certificate);
+  (*node)->report_certificate({process.files.certificate});
   auto group = (*node)->spawn_group(
     store_factory(opts, content, service.answers), opts.group);
   if (!group)

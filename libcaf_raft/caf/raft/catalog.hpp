@@ -152,6 +152,11 @@ struct member_started {
   std::shared_ptr<const void> handle{};
 
   CAF_RAFT_ALL_MEMBERS(group, handle)
+
+  template <class Archive>
+  friend void fields(Archive& ar, member_started& x) {
+    ar(x.group);
+  }
 };
 
 /// For `watch_members`: a member has ended on this node, and its state machine is gone.

@@ -46,10 +46,11 @@ namespace detail {
 /// What the catalog adds to the start of a member.
 struct catalog_start;
 
+struct reported_certificate;
+
 } // namespace detail
 
 class running_groups;
-class tls_context;
 
 /// A member of another cluster that has tried to connect to a node.
 struct foreign_member {
@@ -171,7 +172,7 @@ public:
 
   /// Lets the status of all members speak of this certificate, too, such as one for
   /// clients. `admin::serve` does that for its own.
-  void report_certificate(const std::shared_ptr<const tls_context>& x);
+  void report_certificate(const detail::reported_certificate& x);
 
   /// Returns who was refused as a member of another cluster since the last call. Such
   /// a member tries again every second.

@@ -22,7 +22,11 @@ namespace caf::raft {
 /// and the hello with its answer. The side that accepts waits for only one.
 inline constexpr timespan handshake_timeout = std::chrono::seconds(2);
 
+namespace in_machine {
+
 struct restored_state;
+
+} // namespace in_machine
 
 /// The identity, the addresses and the storage of a node.
 struct node_settings {
@@ -102,7 +106,7 @@ struct node_settings {
   bool bootstrap_by_majority = false;
   /// If set, a new cluster begins with this state (restored_state.hpp), and the member joins
   /// no cluster that began with another one.
-  std::shared_ptr<const restored_state> restored{};
+  std::shared_ptr<const in_machine::restored_state> restored{};
   /// For a member that knows only its address, so that `id` is a guess. Called while it
   /// belongs to no cluster, if a running one expects another id at its address. Start the
   /// node again with that id and `join`. Called on the I/O thread.

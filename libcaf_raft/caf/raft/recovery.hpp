@@ -29,9 +29,9 @@ result_of<examination> examine(const std::vector<std::string>& directories,
 /// @param inspect Gets each directory first, and adds to `stored_group::damage` what would keep
 ///                its member from starting.
 result_of<examination>
-examine(const std::vector<std::string>& directories,
-        const std::set<server_id>& lost,
-        const std::function<void(stopped_member&)>& inspect);
+examine_with(const std::vector<std::string>& directories,
+             const std::set<server_id>& lost,
+             const std::function<void(stopped_member&)>& inspect);
 
 /// How the application runs a group.
 struct group_program {

@@ -9,7 +9,7 @@
 #include <functional>
 #include <vector>
 
-namespace caf::raft {
+namespace caf::raft::in_machine {
 
 /// Returns an id for `restored_state::cluster`.
 /// @param digest A hash of the state: equal exactly at members that have equal states.
@@ -40,4 +40,4 @@ struct restored_state {
   std::function<void(cluster_id)> on_joined{};
 };
 
-} // namespace caf::raft
+} // namespace caf::raft::in_machine

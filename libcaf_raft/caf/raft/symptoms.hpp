@@ -57,6 +57,8 @@ struct snapshot_transfer {
   uint64_t chunks = 0;
 };
 
+namespace in_machine {
+
 /// A group's messages to other groups (outbox.hpp), as one member has applied them.
 struct outbox_counts {
   /// The group has ever sent a message.
@@ -83,6 +85,8 @@ struct stalled_messages {
   /// For people.
   std::string problem{};
 };
+
+} // namespace in_machine
 
 inline constexpr auto held_by_backup_text = "a backup has yet to save it";
 
@@ -147,9 +151,9 @@ struct symptoms {
   /// Entries, queries or a snapshot wait for the state machine, which has made no progress
   /// for ten election timeouts, and for at least 10 s.
   bool is_machine_stuck = false;
-  outbox_counts outbox{};
+  in_machine::outbox_counts outbox{};
   /// Only set on the leader.
-  std::vector<stalled_messages> stalled_receivers{};
+  std::vector<in_machine::stalled_messages> stalled_receivers{};
   /// Some of the other groups that this node leads and that have stalled receivers.
   std::vector<group_id> stalled_senders{};
   /// Empty outside of a catalog. Unlike its id, a group's name outlasts a restore.

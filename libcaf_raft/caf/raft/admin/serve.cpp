@@ -7,6 +7,7 @@
 #include "caf/raft/http/http_server.hpp"
 #include "caf/raft/http/tls_stream.hpp"
 #include "caf/raft/support/repeated_task.hpp"
+#include "caf/raft/support/tls_context.hpp"
 
 #include <fmt/format.h>
 
@@ -97,7 +98,7 @@ public:
     auto files = open_client_files(cfg_.tls, cfg_.tokens, say);
     if (!files)
       return files.error();
-    of.report_certificate(files->certificate);
+    of.report_certificate({files->certificate});
     auto listener = listen_as(cfg_);
     if (!listener)
       return listener.error();

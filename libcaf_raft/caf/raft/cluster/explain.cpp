@@ -535,7 +535,8 @@ void outbox(const status& x, findings& to) {
     to.add("messages_held", info,
            "Messages from and to this group wait until a backup has saved it.");
   if (auto& all = x.symptoms.stalled_receivers; !all.empty()) {
-    auto& worst = *std::ranges::max_element(all, {}, &stalled_messages::waited);
+    auto& worst = *std::ranges::max_element(
+      all, {}, &in_machine::stalled_messages::waited);
     to.add("messages_stalled", warning,
            "Messages to group {} have waited for {} s: {}. Its backlog: {}. "
            "Receivers that take no messages: {}.",

@@ -236,7 +236,8 @@ concept has_own_disk = requires(T& x) {
 
 template <class T>
 concept is_durable_by_itself = has_own_disk<T> && requires(T& x) {
-  index_t{x.make_durable()};
+  requires std::is_same_v<std::remove_cvref_t<decltype(x.make_durable())>,
+                          index_t>;
 };
 
 /// Whether that holds for a machine and for all of its previous versions.

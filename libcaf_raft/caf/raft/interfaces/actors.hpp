@@ -42,7 +42,11 @@
 
 namespace caf::raft {
 
+namespace in_machine {
+
 struct restored_state;
+
+} // namespace in_machine
 
 /// Stops an actor in an orderly way.
 struct stop {};
@@ -209,7 +213,7 @@ using log_reader_actor = receiver_of<read_log, stop>;
 /// Stores a restored state as the first snapshot of each group. Then sends `next` to the
 /// log, with the first writes.
 struct store_first_state {
-  std::shared_ptr<const restored_state> state;
+  std::shared_ptr<const in_machine::restored_state> state;
   entry_id first;
   log_actor log;
   bootstrap_cluster next;

@@ -86,7 +86,7 @@ struct view_more {};
 struct snapshot_loaded {
   snapshot_head_ptr head;
   core::void_entries voids{};
-  outbox_counts outbox{};
+  in_machine::outbox_counts outbox{};
 };
 
 /// The version of the state machine has changed, or whether this member can follow
@@ -120,7 +120,7 @@ struct entries_applied {
   std::optional<wall_time> next_due{};
   /// `state_machine::bytes_of_kept_history`
   uint64_t history_bytes = 0;
-  outbox_counts outbox{};
+  in_machine::outbox_counts outbox{};
 };
 
 /// From the server of a leader: asks for `due_operations`.

@@ -94,8 +94,8 @@ logger node::log() const {
   return impl_->say;
 }
 
-void node::report_certificate(const std::shared_ptr<const tls_context>& x) {
-  impl_->certificates->add(x);
+void node::report_certificate(const detail::reported_certificate& x) {
+  impl_->certificates->add(x.context);
 }
 
 std::vector<foreign_member> node::take_foreign_members() {

@@ -66,7 +66,7 @@ struct node_setup {
   founding_record promises{};
   snapshotter_actor snapshotter{};
   // As in `node_settings`.
-  std::shared_ptr<const restored_state> restored{};
+  std::shared_ptr<const in_machine::restored_state> restored{};
   std::function<void(server_id)> on_other_id{};
   /// All addresses that a joining member was given, except its own.
   std::set<std::string> joins_with{};

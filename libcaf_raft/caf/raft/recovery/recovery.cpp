@@ -42,13 +42,13 @@ result_of<std::vector<first_state>> replay_all(examination& from,
 
 result_of<examination> examine(const std::vector<std::string>& directories,
                                const std::set<server_id>& lost) {
-  return examine(directories, lost, [](stopped_member&) {});
+  return examine_with(directories, lost, [](stopped_member&) {});
 }
 
 result_of<examination>
-examine(const std::vector<std::string>& directories,
-        const std::set<server_id>& lost,
-        const std::function<void(stopped_member&)>& inspect) {
+examine_with(const std::vector<std::string>& directories,
+             const std::set<server_id>& lost,
+             const std::function<void(stopped_member&)>& inspect) {
   survivor_list survivors;
   for (auto& x : directories) {
     auto settled = storage::guarded([&] {

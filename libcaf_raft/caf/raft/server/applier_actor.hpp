@@ -128,7 +128,7 @@ private:
   bool is_full(const core::group_address& to) const override;
   void look_at_all_channels();
   void hand_out_batches();
-  outbox_counts count_messages() const;
+  in_machine::outbox_counts count_messages() const;
   bool check_sent(const settled_range& x);
   bool settle(const settled_range& x);
   void end_hold(as_client::session_id id);

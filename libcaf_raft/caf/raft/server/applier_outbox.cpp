@@ -70,7 +70,7 @@ void applier_state::hand_out_batches() {
     post(self_, server_, std::move(result));
 }
 
-outbox_counts applier_state::count_messages() const {
+in_machine::outbox_counts applier_state::count_messages() const {
   auto& all = ledger_.messages;
   auto& total = all.sent.total();
   return {.has_sent = all.sent.has_sent(),

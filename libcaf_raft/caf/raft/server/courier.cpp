@@ -354,8 +354,8 @@ void courier::note_stalled(channel_id id, bool is_stalled) {
     env_.directory->set_stalled(env_.group, !stalled_.empty());
 }
 
-std::vector<stalled_messages> courier::stalled() const {
-  std::vector<stalled_messages> result;
+std::vector<in_machine::stalled_messages> courier::stalled() const {
+  std::vector<in_machine::stalled_messages> result;
   for (auto id : stalled_) {
     auto& x = troubles_.at(id);
     result.emplace_back(x.report).waited = now_ - x.since;

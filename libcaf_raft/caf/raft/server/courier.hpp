@@ -34,7 +34,7 @@ public:
 
   time_point next_deadline() const;
 
-  std::vector<stalled_messages> stalled() const;
+  std::vector<in_machine::stalled_messages> stalled() const;
 
 private:
   struct trip {
@@ -52,7 +52,7 @@ private:
 
   /// A channel whose last trip has failed.
   struct trouble {
-    stalled_messages report;
+    in_machine::stalled_messages report;
     time_point since;
     timespan pause{};
     /// The receiver cannot take this message.

@@ -315,7 +315,7 @@ private:
   /// `hand_over` does not try again before this time.
   time_point next_handover_{};
   /// As the applier has reported them.
-  outbox_counts outbox_;
+  in_machine::outbox_counts outbox_;
   /// Null unless this member leads a group that has sent messages.
   std::unique_ptr<courier> courier_;
 

@@ -138,6 +138,15 @@ private:
 /// How often the files of certificates are checked.
 inline constexpr timespan file_check_interval = std::chrono::seconds(1);
 
+namespace detail {
+
+/// For `node::report_certificate`. Programs that include node.hpp may have a `tls_context` of their own.
+struct reported_certificate {
+  std::shared_ptr<const tls_context> context;
+};
+
+} // namespace detail
+
 } // namespace caf::raft
 
 CAF_RAFT_BOUND_MEMBERS(caf::raft::tls_texts, 3)
