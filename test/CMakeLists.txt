@@ -1,5 +1,5 @@
-# One test program for each layer of the library and each folder of kvnode, linked only
-# with that part and those below it.
+# One test program for each layer of the library and each folder of kvnode. Tests of
+# actors link the whole library; the others only their part and those below it.
 # ctest has one entry per file with test cases; core/quorum is core/quorum.cpp:
 #
 #     ctest --test-dir build -R core/quorum
@@ -23,7 +23,8 @@ add_compile_definitions(DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 string(JOIN | threaded_tests
        "support/(countdown|io_turn|listener|repeated_task)"
        "net/(names|tcp)"
-       "node/(application|busy_groups|cluster|real_node|recovery)"
+       "node/(application|busy_groups|cluster|real_node)"
+       "recovery/recovery"
        "catalog/(catalog|client_ports)"
        "storage/(log|log_base|log_with_journal|log_base_with_journal)"
        "http/event_loop"
@@ -123,7 +124,7 @@ caf_raft_repeat_with(journal log log_base)
 caf_raft_repeat_with(packs bit_flips examination full_disk log log_base)
 caf_raft_add_test_program(wire HEADERS test_headers LINK caf_raft_wire caf_raft_data)
 # Tests of actors link all layers, since most of them run in the simulation.
-foreach(folder support handle net server catalog node sim)
+foreach(folder support handle net server remote catalog node recovery sim)
   caf_raft_add_test_program(${folder} HEADERS test_headers_caf LINK caf_raft_test)
   if(NOT TARGET test_${folder})
     continue()

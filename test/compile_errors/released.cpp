@@ -30,6 +30,7 @@ OWN(version) OWN(versions) OWN(machine_version) OWN(machine_versions)
 OWN(feed) OWN(feed_source) OWN(feed_ended) OWN(follow_state) OWN(follow_members)
 OWN(applied_state) OWN(members_committed) OWN(observed_state)
 OWN(group_port) OWN(release) OWN(release_t)
+OWN(tls_context) OWN(restored_state) OWN(outbox_counts) OWN(stalled_messages)
   // clang-format on
 
   /// Its timers are its own business.

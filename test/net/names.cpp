@@ -297,7 +297,7 @@ TEST_CASE("a node whose name has no address listens as soon as it has one") {
   SUBCASE("the name has no address yet") {
     f.names.set("n1", {});
   }
-  auto at = f.server->listen("n1:0", f.keeper);
+  auto at = f.server->listen("n1:0", f.admitter);
   REQUIRE(at);
   CHECK(*at == "n1:0");
   CHECK(f.says("server: other members cannot connect yet: no address for"));
@@ -312,7 +312,7 @@ TEST_CASE("a node at a loopback address accepts on all interfaces once a peer "
   f.names.set("n1", {"127.0.1.1"});
   // Free at all addresses.
   auto port = free_port("0.0.0.0").port();
-  REQUIRE(f.server->listen("n1:" + port, f.keeper));
+  REQUIRE(f.server->listen("n1:" + port, f.admitter));
   CHECK(accepts("127.0.1.1:" + port));
   CHECK_FALSE(accepts("127.0.0.1:" + port));
   CHECK(f.says("server: listening for other members at 127.0.1.1:" + port
@@ -332,7 +332,7 @@ TEST_CASE("a node without other members accepts on all interfaces") {
   f.names.set("n1", {"127.0.1.1"});
   auto alone = make_tcp_transport(f.server_process.sys,
                                   f.settings_of("alone", {.is_alone = true}));
-  auto at = alone->listen("n1:0", f.keeper);
+  auto at = alone->listen("n1:0", f.admitter);
   REQUIRE(at);
   CHECK(accepts("127.0.0.1:" + port_of(*at)));
 }

@@ -165,7 +165,7 @@ TEST_CASE("an idle connection survives two lost keep-alive probes") {
 
 TEST_CASE("an address may be an IPv6 address") {
   two_sides both;
-  if (auto at = both.server->listen("[::1]:0", both.keeper)) {
+  if (auto at = both.server->listen("[::1]:0", both.admitter)) {
     both.address = *at;
     post_from_outside(both.connect_and_admit(), stop{});
   } else {
@@ -189,7 +189,7 @@ TEST_CASE("a transport that stops listening releases its port") {
   both.server->stop_listening();
   // The port is in use until the acceptor has ended.
   for (;;) {
-    auto at = both.client->listen(both.address, both.keeper);
+    auto at = both.client->listen(both.address, both.admitter);
     if (at)
       break;
     CHECK(at.error().text.ends_with("Address already in use"));
@@ -204,7 +204,7 @@ TEST_CASE("an invalid address is reported") {
     both.connect();
     auto down = both.next_down();
     CHECK(down.reason.find("Expected HOST:PORT") != std::string::npos);
-    auto at = both.server->listen(text, both.keeper);
+    auto at = both.server->listen(text, both.admitter);
     REQUIRE_FALSE(at);
     CHECK(at.error().code == errc::invalid_argument);
   }
@@ -214,7 +214,7 @@ TEST_CASE("an address in use is reported") {
   two_sides both;
   both.listen();
   auto other = make_tcp_transport(both.client_process.sys);
-  auto at = other->listen(both.address, both.keeper);
+  auto at = other->listen(both.address, both.admitter);
   REQUIRE_FALSE(at);
   CHECK(at.error().text
         == "cannot listen at " + both.address + ": Address already in use");

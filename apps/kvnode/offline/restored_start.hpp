@@ -22,7 +22,7 @@ inline constexpr std::string_view restore_note_name = "restored";
 
 /// Makes `found_cluster` write the note, and a mark that stays with the data. So no member
 /// starts with that data alone.
-/// @param cluster        From `raft::restored_cluster_id`.
+/// @param cluster        From `restored_cluster_id`.
 /// @param needs_majority Whether the other members are restored, too.
 void mark_as_restored(raft::offline::first_member& member,
                       raft::cluster_id cluster, bool needs_majority);

@@ -594,7 +594,7 @@ TEST_CASE_FIXTURE(session_fixture,
 
 TEST_CASE_FIXTURE(
   session_fixture,
-  "a member is not ready before its keeper has heard of the leader") {
+  "a member is not ready before its jobs have heard of the leader") {
   facts->has_caught_up = false;
   receive(get("/readyz"));
   raft::status_report healthy;

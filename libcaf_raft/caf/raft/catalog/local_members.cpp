@@ -438,7 +438,7 @@ result_of<caf::message> local_members::open(const std::string& name) {
     return failure{errc::no_leader, "the group is not restored yet"};
   if (!x.id)
     return failure{errc::rejected, "there is no group of this name"};
-  // Nodes with 0.2.0 take no relayed requests.
+  // Requests are relayed only from version 2 of the table on.
   if (!catalog_.state.is_upgraded
       && core::find_member(x.members, catalog_.me()) == nullptr)
     return failure{

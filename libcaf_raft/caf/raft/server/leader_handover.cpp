@@ -71,7 +71,7 @@ void leader_state::step_aside_if_needed() {
   // Nobody would do better, and each new term begins the time of leases again.
   if (!is_stuck && !core::has_successor_with_room(leader_, time, cfg()))
     return;
-  // Members of 0.2.0 do not say that they are full. Each leader must stay long enough
+  // The successor may be nearly full, too. Each leader must stay long enough
   // to free space.
   auto pause = 5 * cfg().election_timeout;
   if (!is_stuck && cfg().frees_space && time < leader_.since + pause)

@@ -221,9 +221,9 @@ void http_fixture::answer(const held_request& request,
 void http_fixture::pause() {
   gate_ = {};
   std::promise<void> reached;
-  auto keeper = raft::spawn_at<gatekeeper>(
-    *sys_, raft::placement::io_thread, &reached, gate_.get_future().share());
-  raft::post_from_outside(keeper, uint64_t{});
+  auto gate = raft::spawn_at<gatekeeper>(*sys_, raft::placement::io_thread,
+                                         &reached, gate_.get_future().share());
+  raft::post_from_outside(gate, uint64_t{});
   reached.get_future().wait();
 }
 
