@@ -136,7 +136,7 @@ json group_view(const running_group& group, const status_map& found,
   if (own.members.value)
     for (auto id : own.members.value->voters)
       voters.push_back(id.value);
-  if (auto& x = own.symptoms; x.outbox.has_sent) {
+  if (auto& x = own.symptoms; x.outbox.has_sent || x.outbox.is_held) {
     result["backlog"] = x.outbox.messages;
     result["backlog_stalled"] = !x.stalled_receivers.empty()
                                 || x.outbox.full_backlogs > 0;

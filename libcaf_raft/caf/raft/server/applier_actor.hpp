@@ -129,6 +129,7 @@ private:
   void look_at_all_channels();
   void hand_out_batches();
   in_machine::outbox_counts count_messages() const;
+  std::optional<wall_time> next_end_of_hold();
   bool check_sent(const settled_range& x);
   bool settle(const settled_range& x);
   void end_hold(as_client::session_id id);
@@ -218,6 +219,8 @@ private:
   std::unique_ptr<disk_waits> waits_;
 
   group_life life_;
+  /// When a leader ends each hold that is not renewed, even if the replicated time stands still.
+  std::map<as_client::session_id, time_point> hold_ends_;
   /// The entry that is being applied; none between entries.
   entry_id sending_entry_;
 

@@ -65,6 +65,7 @@ void applier_state::apply(const op::open_session& x, operation_call& call) {
 }
 
 void applier_state::apply(const op::renew_session& x, operation_call& call) {
+  hold_ends_.erase(x.session);
   if (!ledger_.sessions.renew(x.session, time_))
     call.result.code = errc::session_ended;
 }
@@ -127,7 +128,10 @@ std::optional<wall_time> applier_state::next_due() {
       return false;
     });
   // The clock of the leader may be behind the replicated time.
-  return result && *result <= time_ ? wall_time::min() : result;
+  if (result && *result <= time_)
+    return wall_time::min();
+  auto of_hold = next_end_of_hold();
+  return result && of_hold ? std::min(result, of_hold) : result;
 }
 
 void applier_state::on(const collect_due& msg) {
@@ -135,6 +139,10 @@ void applier_state::on(const collect_due& msg) {
   auto end = ledger_.sessions.next_due(applied_.term);
   if (end && *end <= result.until)
     result.operations.push_back(encode_operation({op::tick{*end}}));
+  for (auto [session, time] : hold_ends_)
+    if (time <= now(self_))
+      result.operations.push_back(
+        encode_operation({op::close_session{session}}));
   size_t size = 0;
   auto add = [&](timer_key key, const timer_table::timer& x) {
     if (x.due > result.until)

@@ -190,6 +190,24 @@ void applier_state::apply(const op::hold& x, operation_call& call) {
   all.last_cut = x.cut;
 }
 
+/// To end a hold is always safe, since its backup checks it after the snapshot.
+std::optional<wall_time> applier_state::next_end_of_hold() {
+  constexpr auto longest_silence = std::chrono::seconds(40);
+  if (ledger_.messages.holds.empty() && hold_ends_.empty())
+    return std::nullopt;
+  auto time = now(self_);
+  for (auto& [cut, x] : ledger_.messages.holds)
+    hold_ends_.try_emplace(as_client::session_id{x.since.index.value},
+                           time + longest_silence);
+  std::erase_if(hold_ends_,
+                [this](auto& x) { return !ledger_.sessions.is_open(x.first); });
+  if (hold_ends_.empty())
+    return std::nullopt;
+  auto first = std::ranges::min_element(hold_ends_, {},
+                                        [](auto& x) { return x.second; });
+  return wall_now(env_.cfg) + (first->second - time);
+}
+
 void applier_state::end_hold(as_client::session_id id) {
   auto is_meant = [id](auto& x) {
     return x.second.since.index.value == id.value;
