@@ -25,20 +25,20 @@ public:
                        const detail::catalog_types& types,
                        std::string description)
     : catalog_requests(owner, {}, options{}.members),
-      client_(spawn_remote_client(owner->system(),
-                                  io_thread_if_any(owner->system()), dial,
-                                  std::move(addresses), {},
-                                  {own_group,
-                                   {},
-                                   actor_cast<handle>(owner),
-                                   remote_request_timeout,
-                                   cluster_})),
+      client_(spawn_remote_client(
+        owner->system(), io_thread_if_any(owner->system()), dial, addresses, {},
+        {own_group,
+         {},
+         actor_cast<handle>(owner),
+         remote_request_timeout,
+         cluster_})),
       groups_({owner,
                std::move(dial),
                types,
                {remote_request_timeout, /* covers_all_commands */ true},
                std::move(description),
-               cluster_}) {
+               cluster_}),
+      given_(std::move(addresses)) {
     own = typed_group<table>(client_);
   }
 
@@ -95,8 +95,14 @@ private:
     co_return result;
   }
 
-  static std::vector<std::string> addresses_in(const location& x) {
+  /// A node advertises only one of its ports, and this client may need another.
+  std::vector<std::string> addresses_in(const location& x) const {
+    auto is_given = [this](auto& y) {
+      return std::ranges::count(given_, y.second) > 0;
+    };
     std::vector<std::string> result;
+    if (std::ranges::none_of(x.addresses, is_given))
+      result = given_;
     for (auto id : x.group.nodes)
       if (x.addresses.contains(id))
         result.push_back(x.addresses.at(id));
@@ -171,6 +177,8 @@ private:
   /// Stands in for a member of `own_group`.
   remote_client_actor client_;
   open_groups groups_;
+  /// The addresses that the application has named.
+  std::vector<std::string> given_;
   std::set<group_id> locating_;
   /// The number of handles at which `sweep` runs.
   size_t next_sweep_at_ = first_sweep_at;
