@@ -167,10 +167,11 @@ command_result restore_groups(const std::string& path,
   if (!wanted.only.empty() && !result->kept.empty())
     return {outcome::refused, "the group exists. Add --replace to replace it"};
   if (!result->kept.empty())
-    env.warn(fmt::format("groups that exist were not restored, such as {:?}. "
-                         "They may be newer than the backup. To replace one, "
-                         "add its name and --replace",
-                         result->kept.front()));
+    env.warn(fmt::format(
+      "groups that exist were not restored, such as {:?}. "
+      "They may be newer than the backup. To replace all, add --replace. "
+      "To replace only one, add its name and --replace",
+      result->kept.front()));
   if (!result->restored.empty())
     env.warn("each group has only one copy until its move has ended: see kvctl "
              "catalog");

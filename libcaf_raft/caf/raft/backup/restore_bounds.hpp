@@ -13,6 +13,9 @@
 
 namespace caf::raft::in_catalog {
 
+/// With so many names, a step fits into a request and into an entry.
+inline constexpr size_t max_names_in_step = 1000;
+
 struct begin_restore {
   /// The groups of the backup. Of those that exist, only the `replaced` ones are meant.
   std::set<std::string> names{};

@@ -37,6 +37,21 @@ result_of<restore_report> send_each(backup_reader& from, contents groups,
   return result;
 }
 
+result_of<done> begin_in_steps(in_catalog::begin_restore all,
+                               const restore_target& to) {
+  result_of<done> ok = done{};
+  while (ok && !all.names.empty()) {
+    in_catalog::begin_restore step{.only = all.only};
+    while (!all.names.empty()
+           && step.names.size() < in_catalog::max_names_in_step) {
+      step.replaced.insert(all.replaced.extract(*all.names.begin()));
+      step.names.insert(all.names.extract(all.names.begin()));
+    }
+    ok = to.begin(step);
+  }
+  return ok;
+}
+
 } // namespace
 
 result_of<restore_report> restore_groups(const std::string& path,
@@ -61,9 +76,12 @@ result_of<restore_report> restore_groups(const std::string& path,
                    fmt::format("{} has no group '{}'", path, cfg.only)};
   if (!to.begin || all.names.empty())
     return send_each(*file, wanted, to.send);
-  if (auto ok = to.begin(all); !ok)
+  if (auto ok = begin_in_steps(all, to); !ok)
     return ok.error();
   auto result = send_each(*file, wanted, to.send);
+  // The groups have to be compared at once. Without names, the step ends all restores.
+  if (all.names.size() > in_catalog::max_names_in_step)
+    all.names.clear();
   auto doubts
     = to.end({.names = all.names, .has_failed = !result, .only = cfg.only});
   if (result && !doubts)
@@ -73,6 +91,12 @@ result_of<restore_report> restore_groups(const std::string& path,
                        "the log of the node names any messages in doubt"};
   if (result)
     result->in_doubt = *doubts;
+  else if (doubts && !doubts->empty())
+    return failure{result.error().code,
+                   result.error().text
+                     + ". The catalog waits for the groups of this file, and "
+                       "backups are incomplete without them. To give them up, "
+                       "run kvctl catalog resume --without-missing"};
   return result;
 }
 

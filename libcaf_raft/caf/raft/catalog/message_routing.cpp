@@ -99,7 +99,7 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
   if (!ok)
     co_return ok.error();
   auto& state = catalog_.state;
-  auto& wanted = request.checked = {};
+  std::map<std::string, group_id> wanted;
   std::set<std::string> restored;
   for (auto& [name, x] : state.restoring) {
     if (!request.names.empty() && !request.names.contains(name))
@@ -125,14 +125,20 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
     result += x + "\n";
   }
   request.names.clear();
-  auto ended = co_await catalog_.commit(request);
-  if (!ended)
-    co_return ended.error();
+  for (auto next = wanted.begin(); next != wanted.end();) {
+    auto first = next;
+    std::ranges::advance(next, max_names_in_step, wanted.end());
+    request.checked = {first, next};
+    auto ended = co_await catalog_.commit(request);
+    if (!ended)
+      co_return ended.error();
+  }
   for (auto& [name, id] : wanted)
     if (!state.records.contains(name) && !request.gives_up_missing)
-      result += fmt::format("Group {:?} is in the backup, but does not exist. "
-                            "Messages to it wait; see kvctl catalog.\n",
-                            name);
+      result += fmt::format(
+        "Group {:?} is in the backup, but does not exist. "
+        "Messages to it wait, and backups are incomplete; see kvctl catalog.\n",
+        name);
   co_return result;
 }
 
