@@ -169,6 +169,19 @@ TEST_CASE_FIXTURE(lone_node, "a client has the rights of its token") {
   check_refused(ask(group, add{1}), errc::rejected, "withdrawn");
 }
 
+TEST_CASE_FIXTURE(lone_node, "a client can use a port that is not advertised") {
+  publish(remote_port_options{});
+  auto open_to_all = at;
+  publish(remote_port_options{
+    .tokens = write("tokens", token("root", token_role::admin))});
+  await([&] {
+    return ask(catalog, in_catalog::get_overview{})->nodes.at(0).client_address
+           == at[0];
+  });
+  at = open_to_all;
+  CHECK(count(remote_client_options{}).value() == 1);
+}
+
 TEST_CASE_FIXTURE(lone_node, "a client refuses addresses of different groups") {
   std::vector<group_of<counter>> groups;
   SUBCASE("with ids") {

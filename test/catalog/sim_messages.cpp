@@ -709,6 +709,23 @@ TEST_CASE_FIXTURE(offices,
   }));
 }
 
+TEST_CASE_FIXTURE(
+  offices, "a dead backup's holds end while the replicated time stands still") {
+  for (auto jump : {24h, -24h}) {
+    for (auto id : sim.ids())
+      sim.move_date(id, jump);
+    deliver({"a", "b"});
+  }
+  // The backup waits for the hold of "c".
+  sim.pause(server_id{5});
+  sim.at(sim.now() + 1s, [&] { sim.crash(server_id{4}, crash_kind::power); });
+  CHECK(!all.save(server_id{4}, backup));
+  sim.resume(server_id{5});
+  REQUIRE(is_any_held());
+  sim.run_for(60s);
+  CHECK(!is_any_held());
+}
+
 TEST_CASE_FIXTURE(offices, "each group of a catalog works where it leads") {
   auto working = std::make_shared<std::multiset<std::string>>();
   auto work = [working](caf::event_based_actor* self,
