@@ -14,7 +14,7 @@ function(caf_raft_public_headers root result)
                http/access http/audit http/credentials http/failures http/http_counters
                http/http_server http/http_settings http/request_fields http/routes
                http/protocol_session http/text http/tls_stream http/tokens http/worker_part
-               backup/new_file offline/invitation offline/version_switch
+               backup/new_file backup/restore_steps offline/invitation offline/version_switch
                offline/found_cluster offline/stopped_member offline/survivors
                support/automatic_certificate
                support/certificate_authority support/control_groups support/countdown
