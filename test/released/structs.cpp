@@ -2,6 +2,8 @@
 // bindings and in initializers, so none may be removed, renamed or moved. A new one
 // comes last, and needs CAF_RAFT_BOUND_MEMBERS (detail/bindings.hpp).
 
+#include "former_names.hpp"
+
 #include "caf/raft/admin.hpp"
 #include "caf/raft/admin/health.hpp"
 #include "caf/raft/admin/operations.hpp"
@@ -14,10 +16,6 @@
 #include "caf/raft/catalog.hpp"
 #include "caf/raft/catalog_overview.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
-#include "caf/raft/detail/coroutines.hpp"
-#include "caf/raft/detail/group_front.hpp"
-#include "caf/raft/detail/type_ids.hpp"
 #include "caf/raft/http/access.hpp"
 #include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/call.hpp"
@@ -36,12 +34,10 @@
 #include "caf/raft/http/tokens.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/offline/invitation.hpp"
-#include "caf/raft/offline/recovery.hpp"
 #include "caf/raft/offline/version_switch.hpp"
 #include "caf/raft/recovery.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/running_groups.hpp"
-#include "caf/raft/stopped_member.hpp"
 #include "caf/raft/support/certificate_authority.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/support/tls_context.hpp"
