@@ -62,7 +62,9 @@
 #include <array>
 #include <cstdio>
 #include <memory>
+#include <tuple>
 #include <type_traits>
+#include <utility>
 
 namespace {
 
@@ -95,7 +97,28 @@ void check(const char* type, bool is_as_released) {
           addresses_of(__VA_ARGS__) == storage_.value.member_addresses());     \
   } while (false)
 
-/// Checks the order of members that are hidden from bindings, beginning with the last
+/// Whether the struct has more members than there are indices.
+template <class T, size_t... Is>
+constexpr bool has_more_members(std::index_sequence<Is...>) {
+  using caf::raft::detail::any_value;
+  return requires {
+    T{(void(Is), any_value{})..., any_value{}};
+  };
+}
+
+/// Whether these members of `x` follow each other, with no other one between them.
+template <class T, class Addresses>
+bool are_adjacent(T& x, const Addresses& members) {
+  auto all = std::apply([](auto&... xs) { return addresses_of(xs...); },
+                        x.tie_members());
+  static_assert(!has_more_members<T>(std::make_index_sequence<all.size()>{}),
+                "CAF_RAFT_ALL_MEMBERS lacks a member");
+  return std::ranges::is_sorted(all)
+         && std::search(all.begin(), all.end(), members.begin(), members.end())
+              != all.end();
+}
+
+/// Checks the places of members that are hidden from bindings, beginning with the last
 /// member that is not.
 #define RELEASED_LATER(type, ...)                                              \
   do {                                                                         \
@@ -105,7 +128,8 @@ void check(const char* type, bool is_as_released) {
       }                                                                        \
     };                                                                         \
     caf::raft::detail::place_for<by_name> storage_;                            \
-    check(#type, std::ranges::is_sorted(storage_.value.member_addresses()));   \
+    check(#type, are_adjacent<caf::raft::type>(                                \
+                   storage_.value, storage_.value.member_addresses()));        \
   } while (false)
 
 void check_0_2_0() {
