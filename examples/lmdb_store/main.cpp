@@ -89,14 +89,14 @@ int main(int argc, char** argv) {
   ask(groups[2], caf::raft::get_state{}).value();
   auto log_checked = passed();
   // A member refuses local reads until it has its state again.
-  while (!ask(groups[2], caf::raft::local{}, newest))
+  while (!ask(groups[2], caf::raft::read_as::local{}, newest))
     std::this_thread::yield();
   fmt::print(
     "log checked after {} ms, state complete after {} ms; {} of {} commands "
     "applied, {} snapshots loaded\n",
     log_checked, passed(), commands_applied.load(), before + after,
     snapshots_loaded.load());
-  check(*ask(groups[2], caf::raft::local{}, newest) == "text",
+  check(ask(groups[2], caf::raft::read_as::local{}, newest)->value == "text",
         "the newest key is there again");
   check(commands_applied < 1000 && snapshots_loaded == 0,
         "only the newest are applied");
