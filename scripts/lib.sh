@@ -47,12 +47,10 @@ build() {
   compile --preset "$1" ${2:+--target "${@:2}"}
 }
 
-# announce TEXT MINUTES: says what begins, and how long so many minutes of CPU time take here.
+# announce TEXT MINUTES: says what begins, and how many minutes of CPU time it takes.
 announce() {
-  local cores
-  cores=$(nproc)
-  echo "$1 The first time, this takes about $((($2 + cores - 1) / cores + 1)) minutes" \
-    "with $cores cores; later, only changes are compiled."
+  echo "$1 The first time, this takes about $2 minutes of CPU time, shared among your" \
+    "cores ($(nproc)); later, only changes are compiled."
 }
 
 # build_older COMMIT TARGET...: builds another commit; sets `older` to its build tree.
