@@ -2,6 +2,8 @@
 // bindings and in initializers, so none may be removed, renamed or moved. A new one
 // comes last, and needs CAF_RAFT_BOUND_MEMBERS (detail/bindings.hpp).
 
+#include "former_names.hpp"
+
 #include "caf/raft/admin.hpp"
 #include "caf/raft/admin/health.hpp"
 #include "caf/raft/admin/operations.hpp"
@@ -14,10 +16,6 @@
 #include "caf/raft/catalog.hpp"
 #include "caf/raft/catalog_overview.hpp"
 #include "caf/raft/client.hpp"
-#include "caf/raft/compat.hpp"
-#include "caf/raft/detail/coroutines.hpp"
-#include "caf/raft/detail/group_front.hpp"
-#include "caf/raft/detail/type_ids.hpp"
 #include "caf/raft/http/access.hpp"
 #include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/call.hpp"
@@ -36,12 +34,10 @@
 #include "caf/raft/http/tokens.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/offline/invitation.hpp"
-#include "caf/raft/offline/recovery.hpp"
 #include "caf/raft/offline/version_switch.hpp"
 #include "caf/raft/recovery.hpp"
 #include "caf/raft/remote_group.hpp"
 #include "caf/raft/running_groups.hpp"
-#include "caf/raft/stopped_member.hpp"
 #include "caf/raft/support/certificate_authority.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/support/tls_context.hpp"
@@ -66,7 +62,9 @@
 #include <array>
 #include <cstdio>
 #include <memory>
+#include <tuple>
 #include <type_traits>
+#include <utility>
 
 namespace {
 
@@ -99,7 +97,28 @@ void check(const char* type, bool is_as_released) {
           addresses_of(__VA_ARGS__) == storage_.value.member_addresses());     \
   } while (false)
 
-/// Checks the order of members that are hidden from bindings, beginning with the last
+/// Whether the struct has more members than there are indices.
+template <class T, size_t... Is>
+constexpr bool has_more_members(std::index_sequence<Is...>) {
+  using caf::raft::detail::any_value;
+  return requires {
+    T{(void(Is), any_value{})..., any_value{}};
+  };
+}
+
+/// Whether these members of `x` follow each other, with no other one between them.
+template <class T, class Addresses>
+bool are_adjacent(T& x, const Addresses& members) {
+  auto all = std::apply([](auto&... xs) { return addresses_of(xs...); },
+                        x.tie_members());
+  static_assert(!has_more_members<T>(std::make_index_sequence<all.size()>{}),
+                "CAF_RAFT_ALL_MEMBERS lacks a member");
+  return std::ranges::is_sorted(all)
+         && std::search(all.begin(), all.end(), members.begin(), members.end())
+              != all.end();
+}
+
+/// Checks the places of members that are hidden from bindings, beginning with the last
 /// member that is not.
 #define RELEASED_LATER(type, ...)                                              \
   do {                                                                         \
@@ -109,7 +128,8 @@ void check(const char* type, bool is_as_released) {
       }                                                                        \
     };                                                                         \
     caf::raft::detail::place_for<by_name> storage_;                            \
-    check(#type, std::ranges::is_sorted(storage_.value.member_addresses()));   \
+    check(#type, are_adjacent<caf::raft::type>(                                \
+                   storage_.value, storage_.value.member_addresses()));        \
   } while (false)
 
 void check_0_2_0() {
