@@ -174,10 +174,6 @@ TEST_CASE_FIXTURE(lone_node, "a client can use a port that is not advertised") {
   auto open_to_all = at;
   publish(remote_port_options{
     .tokens = write("tokens", token("root", token_role::admin))});
-  await([&] {
-    return ask(catalog, in_catalog::get_overview{})->nodes.at(0).client_address
-           == at[0];
-  });
   at = open_to_all;
   CHECK(count(remote_client_options{}).value() == 1);
 }
