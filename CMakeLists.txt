@@ -10,6 +10,11 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR AND NOT CMAKE_BUILD_TYPE)
       "Flags of a RelWithDebInfo build")
 endif()
 
+# Our globs would find no sources there.
+if(CMAKE_CURRENT_SOURCE_DIR MATCHES "[][*?]")
+  message(FATAL_ERROR "Move the sources to a path without brackets, * or ?")
+endif()
+
 # Without these, CMake would give our version to a parent project that has none.
 foreach(part "" _MAJOR _MINOR _PATCH _TWEAK)
   if(NOT DEFINED CMAKE_PROJECT_VERSION${part})
@@ -19,7 +24,15 @@ endforeach()
 project(caf_raft VERSION 0.4.0 LANGUAGES CXX
         DESCRIPTION "Raft consensus as CAF actors")
 
-option(CAF_RAFT_WERROR "Treat warnings as errors" OFF)
+# The presets turn warnings into errors. Where we know that there are none, a plain build does
+# the same, so that the scripts need not compile everything again.
+set(is_tested_build OFF)
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT CMAKE_CXX_FLAGS
+   AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_EQUAL 12.2
+   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  set(is_tested_build ON)
+endif()
+option(CAF_RAFT_WERROR "Treat warnings as errors" ${is_tested_build})
 option(CAF_RAFT_ADMIN "Build caf_raft::admin, also if nothing else here needs it"
        ${PROJECT_IS_TOP_LEVEL})
 option(CAF_RAFT_APPS "Build kvnode, kvctl and raft-scenario" ${PROJECT_IS_TOP_LEVEL})
