@@ -16,9 +16,6 @@ install(TARGETS caf_raft_shared EXPORT caf_raft_shared OPTIONAL
         LIBRARY COMPONENT library NAMELINK_COMPONENT development EXCLUDE_FROM_ALL)
 install(EXPORT caf_raft_shared NAMESPACE caf_raft:: DESTINATION ${package}
         FILE caf_raftSharedTargets.cmake COMPONENT development EXCLUDE_FROM_ALL)
-install(FILES ${debian}/kvnode.conf DESTINATION /etc COMPONENT kvnode EXCLUDE_FROM_ALL)
-install(FILES ${debian}/kvnode.service DESTINATION /usr/lib/systemd/system
-        COMPONENT kvnode EXCLUDE_FROM_ALL)
 
 # CMake does not strip archives, most of which is debug information if the build has any.
 install(CODE "
@@ -49,9 +46,7 @@ set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "")
 set(CPACK_SET_DESTDIR ON)
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
-set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
-    OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ
-    WORLD_EXECUTE)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/debian_files.cmake)
 set(CPACK_COMPONENTS_ALL library development kvnode)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)

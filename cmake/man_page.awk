@@ -13,7 +13,7 @@ function escaped(text) {
 
 # Runs PROGRAM ARGUMENTS --help. Sets lines[1..n] to its output and returns n.
 function read_help(arguments, lines,  command, line, n) {
-  command = program arguments " --help"
+  command = "\"" program "\"" arguments " --help"
   while ((command | getline line) > 0)
     lines[++n] = line
   close(command)

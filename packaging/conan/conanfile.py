@@ -54,7 +54,7 @@ class CafRaft(ConanFile):
 
     def generate(self) -> None:
         toolchain = CMakeToolchain(self)
-        for part in "APPS", "EXAMPLES", "TESTS", "BENCH":
+        for part in "ADMIN", "APPS", "EXAMPLES", "TESTS", "BENCH":
             toolchain.cache_variables[f"CAF_RAFT_{part}"] = False
         toolchain.generate()
         CMakeDeps(self).generate()
