@@ -77,6 +77,24 @@ uint64_t data_share(const disk_usage& disk) {
   return std::max<uint64_t>(rest / snapshot_space_per_data, 1);
 }
 
+uint64_t share_without_checkpoints(uint64_t share, const disk_usage& disk) {
+  // The share leaves enough if the log has only its quarter. That of 0.3.0 may have half.
+  auto all = space_of_member(disk);
+  if (share <= 1 || disk.log <= all / 4)
+    return share;
+  return std::clamp((all - disk.log) / 9 * 2, share - share / 3, share);
+}
+
+uint64_t space_for_migration(uint64_t bytes, uint64_t least_file_bytes,
+                             bool is_alone) {
+  // A few values can wait in memory. More need the reserve of the disk beside them.
+  if (bytes < least_file_bytes)
+    return 0;
+  auto garbage = bytes / (is_alone ? 8 : 2);
+  auto next_snapshot = is_alone ? 0 : bytes;
+  return bytes + garbage + next_snapshot + 3 * least_file_bytes;
+}
+
 bool adds_no_data(raft::bytes_view command) {
   auto any = decode_any_command(command);
   if (!any)

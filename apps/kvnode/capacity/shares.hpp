@@ -32,6 +32,14 @@ uint64_t log_share(const disk_usage& disk);
 /// zero if the disk is not known.
 uint64_t data_share(const disk_usage& disk);
 
+/// Lowers a `data_share` for a member without checkpoints, whose values lie beside two snapshots.
+uint64_t share_without_checkpoints(uint64_t share, const disk_usage& disk);
+
+/// Returns the free space for moving values out of a snapshot and a log of this size.
+/// @param is_alone Otherwise the member takes whole snapshots until the others are updated.
+uint64_t space_for_migration(uint64_t bytes, uint64_t least_file_bytes,
+                             bool is_alone);
+
 /// As `raft::settings::frees_space`: true for the commands that add no data.
 /// Renewals are among them, or all leases would end while a disk is full.
 bool adds_no_data(caf::raft::bytes_view command);

@@ -4,6 +4,7 @@
 #include "kvnode/archive/archiver.hpp"
 #include "kvnode/backup/backup_service.hpp"
 #include "kvnode/capacity/capacity_watch.hpp"
+#include "kvnode/capacity/shares.hpp"
 #include "kvnode/jobs/comparer.hpp"
 #include "kvnode/jobs/scrubber.hpp"
 #include "kvnode/jobs/store_jobs.hpp"
@@ -40,7 +41,10 @@ job keep_leases_and_history(const member_parts& member) {
       opts.node.log_lines({raft::log_level::info, {}, opts.ready_line});
   };
   auto limits = [facts, content = member.content] {
-    auto result = facts->capacity->report().own;
+    auto measured = facts->capacity->report();
+    auto result = measured.own;
+    if (!content->present().expects_values_on_disk)
+      result.by_disk = share_without_checkpoints(result.by_disk, measured.disk);
     result.lacks_space = !content->shared_state()->values->refusal().empty();
     return result;
   };

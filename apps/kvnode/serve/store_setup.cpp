@@ -67,11 +67,15 @@ bool has_values_folder(const std::string& data_dir) {
   return std::filesystem::exists(values_folder_in(data_dir), ignored);
 }
 
-/// Returns the size of the snapshot and of the later entries, if this start is the first to take the
-/// values from them. Otherwise zero: a full disk must not keep a member from starting.
-uint64_t bytes_to_migrate(const std::string& data_dir) {
+/// Returns the space that it takes if this start is the first to move the values out of the snapshot
+/// and the log. Otherwise zero: a full disk must not keep a member from starting.
+uint64_t space_to_migrate(const std::string& data_dir,
+                          uint64_t least_file_bytes) {
   if (has_values_folder(data_dir))
     return 0;
+  auto stored = raft::offline::membership_of(data_dir);
+  auto is_alone = stored && stored->newest
+                  && stored->newest->members.size() == 1;
   auto opened = raft::offline::stopped_member::open(data_dir);
   if (!opened || (*opened)->groups.empty() || !(*opened)->damage.empty()
       || !(*opened)->with_checkpoint.empty())
@@ -83,7 +87,7 @@ uint64_t bytes_to_migrate(const std::string& data_dir) {
                                result += x.payload().size();
                                return true;
                              });
-  return result;
+  return space_for_migration(result, least_file_bytes, is_alone);
 }
 
 } // namespace
@@ -107,14 +111,11 @@ raft::result_of<raft::done> prepare_values(const options& opts,
                                            const kv_content& content) {
   auto& data_dir = opts.node.data_dir;
   auto disk = measure_disk(data_dir, 0);
-  auto room = disk.free;
-  // A few values can wait in memory. More need the reserve of the disk beside them.
-  auto with_margin
-    = [file = content.folder()->cfg().least_file_bytes](uint64_t x) {
-        return x < file ? 0 : x + x / 8 + 3 * file;
-      };
-  if (disk.size > 0 && with_margin(disk.snapshots + disk.log) > room)
-    if (auto needed = with_margin(bytes_to_migrate(data_dir)); needed > room)
+  auto file = content.folder()->cfg().least_file_bytes;
+  if (disk.size > 0
+      && space_for_migration(disk.snapshots + disk.log, file, false)
+           > disk.free)
+    if (auto needed = space_to_migrate(data_dir, file); needed > disk.free)
       return raft::failure{
         raft::errc::no_space,
         fmt::format(

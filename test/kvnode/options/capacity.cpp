@@ -195,3 +195,18 @@ TEST_CASE_FIXTURE(watched_member,
   after(1s);
   CHECK(watch.report().own.by_disk == 100 * mib);
 }
+
+TEST_CASE("during an update, the values and two snapshots fit beside the log") {
+  for (uint64_t log : {10, 150, 200, 300, 450}) {
+    CAPTURE(log);
+    disk_usage disk{
+      .size = 600 * mib, .free = (600 - log) * mib, .log = log * mib};
+    auto data = share_without_checkpoints(data_share(disk), disk);
+    auto snapshot = data + data / 4;
+    CHECK(snapshot + space_for_migration(snapshot, 0, false) <= disk.free);
+    CHECK((data == data_share(disk)) == (log <= 150));
+  }
+  CHECK(space_for_migration(80, 4, false) == 212);
+  CHECK(space_for_migration(80, 4, true) == 102);
+  CHECK(space_for_migration(3, 4, false) == 0);
+}

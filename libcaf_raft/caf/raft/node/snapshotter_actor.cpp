@@ -187,6 +187,10 @@ public:
     if (!content && content.error().code != errc::compacted
         && (!msg.asked_for || content.error().cause != failure_cause::damage))
       fatal_(content.error());
+    // An open file keeps its space when the next snapshot replaces it.
+    if (content && !msg.asked_for && msg.number + 1 == msg.head->chunks()
+        && is_newest(msg.group, *msg.head))
+      groups_[msg.group].readers.pop_front();
     using result = result_of<chunk_ptr>;
     auto chunk = content ? result{std::make_shared<bytes>(std::move(*content))}
                          : content.error();
