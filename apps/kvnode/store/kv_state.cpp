@@ -30,9 +30,11 @@ store_size kv_state::cost_of(const stored_key& key) {
 }
 
 uint64_t kv_state::history_memory() const {
-  return (history.end() - history.begin()) * memory_of_change
-         + history.name_bytes() + deleted_.size() * cost_of_key
-         + deleted_name_bytes_;
+  auto changes = history.end() - history.begin();
+  // Further deleted keys are compacted already, and only kept for watches.
+  return changes * memory_of_change + history.name_bytes()
+         + std::min<uint64_t>(deleted_.size(), changes) * cost_of_key
+         + std::min(deleted_name_bytes_, history.name_bytes());
 }
 
 uint64_t kv_state::spare_memory(uint64_t least) const {
