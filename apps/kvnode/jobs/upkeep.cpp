@@ -76,6 +76,10 @@ public:
   void on(const raft::outcome& x) {
     if (x.id == id_of_checkpoint)
       return checkpoint_ended(x);
+    if (x.code == raft::errc::too_large)
+      cfg_.log.error(
+        "cannot give another member a value that is damaged there, since it is "
+        "too large. Raise --max-value at all members");
     if (x.id != id_of_piece)
       return;
     // A member serves no query before it has caught up.
