@@ -552,7 +552,7 @@ TEST_CASE("a member with space refuses values while a majority has none") {
       servers.client(id).post("/snapshot");
     return explains("all members refuse values");
   });
-  CHECK(client.put("/kv/a", "b").status == 507);
+  CHECK(mentions(client.put("/kv/a", "b").body, "no_space"));
   CHECK(client.remove("/kv/never-written").status == 404);
   servers.disk(2).set(DISK_WELL);
   await("a write", [&] { return writer.write(client); });
