@@ -297,6 +297,24 @@ struct without_undelivered : counter<> {
   in_machine::outbox<without_undelivered> outbox;
 };
 
+struct with_outbox : counter<> {
+  static constexpr bool snapshots = false;
+  in_machine::outbox<with_outbox> outbox;
+};
+
+// error: neither it nor a previous version can have an outbox
+struct with_disk_after_outbox : counter<> {
+  using version = in_machine::version<2, with_outbox>;
+  static constexpr bool snapshots = false;
+
+  void upgrade(const entry_info&, with_outbox&) {
+  }
+
+  index_t applied_index() {
+    return {};
+  }
+};
+
 // -- next versions ------------------------------------------------------------
 
 struct saved_whole : counter<> {
@@ -343,3 +361,4 @@ make<with_private_save, with_other_view, with_member_fields, with_save_alone,
 template void make<plain, without_snapshots, with_own_disk>();
 template void
 make<without_upgrade, with_gap, with_other_version, with_unsaved_member>();
+template void make<with_disk_after_outbox>();

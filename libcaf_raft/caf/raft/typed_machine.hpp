@@ -101,6 +101,14 @@ bool means_the_same(bytes_view request, Olds, News) {
   });
 }
 
+template <class Machine>
+constexpr bool has_version_with_outbox() {
+  if constexpr (has_previous<Machine> && !has_outbox<Machine>)
+    return has_version_with_outbox<previous_of<Machine>>();
+  else
+    return has_outbox<Machine>;
+}
+
 /// In place of the previous version of a state machine that has none.
 struct no_previous {
   explicit operator bool() const {
@@ -352,14 +360,12 @@ public:
 
   /// The same without an object.
   static bool sends_messages() {
-    static_assert(
-      !detail::has_outbox<Machine> || !detail::has_own_disk<Machine>,
-      "a state machine with a disk of its own can get messages, but cannot "
-      "have an outbox");
-    if constexpr (has_previous && !detail::has_outbox<Machine>)
-      return previous_type::sends_messages();
-    else
-      return detail::has_outbox<Machine>;
+    constexpr auto result = detail::has_version_with_outbox<Machine>();
+    // After a restart, such a machine skips the commands that have sent the messages.
+    static_assert(!result || !detail::has_own_disk<Machine>,
+                  "a state machine with a disk of its own can get messages, "
+                  "but neither it nor a previous version can have an outbox");
+    return result;
   }
 
   void attach_outbox(in_machine::outbox_port& port) override {
