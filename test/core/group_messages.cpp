@@ -111,6 +111,14 @@ TEST_CASE_FIXTURE(sender_fixture,
   CHECK(!sent.next_batch(life + 1, id).value().route);
 }
 
+TEST_CASE_FIXTURE(sender_fixture,
+                  "channels in another order are not confused") {
+  channels other;
+  for (auto* to : {"south", "north"})
+    other.add(life, {{}, index_t{1}}, to, {});
+  CHECK(!other.knows({send(1), {}, at(1), at(1)}));
+}
+
 TEST_CASE_FIXTURE(sender_fixture, "backlogs and batches are bounded") {
   struct row {
     in_machine::outgoing_message message;
@@ -270,8 +278,10 @@ private:
   }
 
   void deliver(bool settles) {
-    constexpr channel_id id{1};
     auto& sent = from_.messages.sent;
+    if (sent.all().empty())
+      return;
+    auto id = sent.all().begin()->first;
     sent.route(life_, {id, {}, north});
     auto batch = sent.next_batch(life_, id);
     if (!batch)

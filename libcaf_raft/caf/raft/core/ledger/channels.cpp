@@ -6,6 +6,18 @@ namespace caf::raft::core {
 
 namespace {
 
+/// The id of a channel is its number, followed by so many bits of its receiver's hash. So a
+/// member that has opened its channels in another order does not confuse them.
+constexpr auto receiver_bits = 24;
+
+uint64_t number_of(channel_id x) {
+  return x.value >> receiver_bits;
+}
+
+channel_id first_id_of(uint64_t number) {
+  return channel_id{number << receiver_bits};
+}
+
 bool has_no_room(const channels::channel& x) {
   return !x.is_overflow
          && (x.messages.size() >= in_machine::max_backlog
@@ -38,7 +50,8 @@ channel_id channels::add(group_life life, entry_id entry,
   auto overflows = total_.full > 0 && is_full(to);
   auto& id = index_of(overflows)[to];
   if (!id) {
-    id = ++last_;
+    id = last_ = first_id_of(number_of(last_) + 1)
+                 + hash_of(to) % (1 << receiver_bits);
     all_[id] = {to, overflows};
   }
   auto& queue = all_.at(id);
@@ -86,9 +99,11 @@ void channels::forget_routes(const successors& all) {
 }
 
 bool channels::knows(const settled_range& x) const {
-  auto i = all_.find(x.channel);
-  if (i == all_.end())
+  auto i = all_.lower_bound(first_id_of(number_of(x.channel)));
+  if (i == all_.end() || number_of(i->first) != number_of(x.channel))
     return x.channel <= last_;
+  if (i->first != x.channel)
+    return false;
   auto& queue = i->second;
   return x.last.number <= queue.last_number - queue.messages.size()
          || std::ranges::find(queue.messages, x.last, &queued_message::position)
