@@ -97,15 +97,19 @@ private:
 
   /// A node advertises only one of its ports, and this client may need another.
   std::vector<std::string> addresses_in(const location& x) const {
-    auto is_given = [this](auto& y) {
-      return std::ranges::count(given_, y.second) > 0;
-    };
     std::vector<std::string> result;
-    if (std::ranges::none_of(x.addresses, is_given))
-      result = given_;
     for (auto id : x.group.nodes)
       if (x.addresses.contains(id))
         result.push_back(x.addresses.at(id));
+    auto is_given = [this](auto& y) {
+      return std::ranges::count(given_, y) > 0;
+    };
+    if (std::ranges::all_of(result, is_given))
+      return result;
+    for (auto& address : given_)
+      if (std::ranges::none_of(x.addresses,
+                               [&](auto& y) { return y.second == address; }))
+        result.push_back(address);
     return result;
   }
 
