@@ -32,7 +32,7 @@ const pages = [
   ['task', 'send requests with `co_await`', ''],
   ['admin', 'serve a console, metrics and health checks', 'admin/reporter'],
   ['admin/as_json', 'offer commands and queries as JSON', ''],
-  ['backup', 'save and restore groups', ''],
+  ['backup', 'save and restore groups', 'backup/restore_steps offline/found_cluster'],
   ['restored_state', 'begin a cluster with a restored state', ''],
   ['recovery', 'recover a cluster that has lost its majority', ''],
   ['testing/machine_trial', 'test a state machine in the simulation', ''],
