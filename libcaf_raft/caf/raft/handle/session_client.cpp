@@ -505,6 +505,10 @@ private:
       return opens(x)
                ? "the group has too many sessions"
                : "a question about its fate has cancelled this operation";
+    if (std::holds_alternative<op::settle>(x.what)
+        && x.tries.code == errc::session_ended)
+      return "the group does not remember this operation, or it was not sent "
+             "with once; the command may or may not have been applied";
     if (opens(x) && result.code == errc::invalid_argument && x.text.empty())
       return "the time to live must be positive, and at most a year";
     if (result.code == x.tries.code && !x.text.empty())
