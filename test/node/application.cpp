@@ -577,6 +577,8 @@ TEST_CASE("a command with an id is applied once, through any handle") {
   CHECK(ask(it.group, close_session{session}));
   CHECK(ask(*remote, once{first}, add{5}).error().code == errc::session_ended);
   CHECK(ask(*remote, fate_of{second}).error().code == errc::session_ended);
+  CHECK(ask(it.group, fate_of{}).error().text.find("may or may not")
+        != std::string::npos);
   CHECK(ask(*remote, open_session{0s}).error().code == errc::invalid_argument);
   CHECK(*ask(it.group, total{}) == 6);
   auto unknown = make_group_error(errc::outcome_unknown, "late", second);
