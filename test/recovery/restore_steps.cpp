@@ -39,4 +39,12 @@ TEST_CASE("a restore names many groups in several steps, before it sends any") {
   auto report = in_backup::restore_groups(path, {.replace = true},
                                           {begin, send, end});
   CHECK(report.value().restored.size() == count);
+  INFO("a failure says what is done already");
+  auto fail_third = [sent = 0](const std::string&) mutable -> result_of<bool> {
+    if (++sent == 3)
+      return failure{errc::rejected, "no"};
+    return true;
+  };
+  auto text = in_backup::send_groups(path, "", fail_third).error().text;
+  CHECK(text.find("restored before: 2") != std::string::npos);
 }

@@ -18,6 +18,15 @@ result_of<bool> send_group(backup_reader& from, const checker::found_group& x,
   return true;
 }
 
+std::string progress_of(const restore_report& x) {
+  if (x.restored.empty())
+    return {};
+  return fmt::format(". Groups that were restored before: {}, such as '{}'. "
+                     "Any messages of the file's groups wait until you repeat "
+                     "the restore, or run kvctl catalog resume",
+                     x.restored.size(), x.restored.front());
+}
+
 result_of<restore_report> send_each(backup_reader& from, contents groups,
                                     const record_sender& send) {
   restore_report result;
@@ -31,8 +40,8 @@ result_of<restore_report> send_each(backup_reader& from, contents groups,
       (*is_taken ? result.restored : result.kept).push_back(x.name);
     else
       return failure{is_taken.error().code,
-                     fmt::format("group '{}': {}", x.name,
-                                 is_taken.error().text)};
+                     fmt::format("group '{}': {}{}", x.name,
+                                 is_taken.error().text, progress_of(result))};
   }
   return result;
 }
