@@ -101,8 +101,10 @@ action prepare_retire(const arguments& args) {
   auto route = "retire?node=" + encoded_value(args, "ID");
   if (args.is_set("--cancel"))
     return catalog_change(route + "&cancel", "the node stays");
-  return catalog_change(route, "the node is being emptied. Stop it when kvctl "
-                               "catalog lists it no more");
+  return catalog_change(route,
+                        "the node is being emptied. Stop it when kvctl "
+                        "catalog lists it no more. If you have groups outside "
+                        "of the catalog, first remove it from each of them");
 }
 
 action prepare_move_group(const arguments& args) {
