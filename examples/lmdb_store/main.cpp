@@ -38,7 +38,9 @@ using handle = caf::raft::group_of<counted_store>;
 handle spawn_store(three_nodes& nodes, size_t i) {
   caf::raft::settings cfg;
   cfg.snapshot_entries = 0; // This example takes its checkpoint itself.
-  auto make = [&] { return counted_store{nodes.directory(i) / "state", {}}; };
+  auto make = [&] {
+    return counted_store{nodes.directory(i) / "machine-state", {}};
+  };
   return *nodes[i].spawn_group(make, cfg);
 }
 
