@@ -44,8 +44,10 @@ caf::behavior cache(caf::event_based_actor* self, const group_of<shop>& group) {
   auto copy = std::make_shared<shop>();
   return {
     [copy](applied_state, price_list& all) { copy->prices = std::move(all); },
-    [copy](const applied_command& x) {
-      visit_command<shop>(x, [&](auto& y) { copy->apply(x.entry.index(), y); });
+    [self, copy](const applied_command& x) {
+      auto apply = [&](auto& y) { copy->apply(x.entry.index(), y); };
+      if (!visit_command<shop>(x, apply))
+        self->quit(); // The command is of a newer version.
     },
     [copy](const std::string& item) -> int64_t {
       return copy->prices.contains(item) ? copy->prices.at(item) : 0;
