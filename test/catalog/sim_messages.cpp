@@ -258,8 +258,10 @@ constexpr server_id node_1{1};
 struct offices {
   explicit offices(bool has_groups = true, uint64_t seed = 1)
     : all(settings_for(seed), [this](server_id id) {
-        return updated.contains(id) ? program_of<office>(options())
-                                    : program_of<office_v1>(options());
+        auto result = updated.contains(id) ? program_of<office>(options())
+                                           : program_of<office_v1>(options());
+        result.types.has_outbox = id != without_outbox;
+        return result;
       }) {
     all.settle(node_1, 60s).value();
     if (!has_groups)
@@ -344,6 +346,8 @@ struct offices {
   scratch_directory home;
   std::string backup = home.path + "/backup";
   std::set<server_id> updated;
+  /// A node whose program is from before the outbox.
+  server_id without_outbox;
   size_t traffic = 0;
   sim_catalog all;
   sim_cluster& sim = all.cluster();
@@ -583,6 +587,19 @@ TEST_CASE_FIXTURE(offices,
   CAPTURE(text);
   CHECK(text.starts_with(R"(The former group "c" has not answered)"));
   CHECK(std::ranges::count(text, '\n') == 1);
+}
+
+TEST_CASE_FIXTURE(
+  offices, "a node without an outbox checks the messages of newer nodes") {
+  all.save(node_1, backup).value();
+  deliver({"a", "b"});
+  without_outbox = server_id{4};
+  crash(4);
+  sim.start(without_outbox);
+  update(5);
+  sim.run_for(10s);
+  CHECK(contains(all.restore(without_outbox, backup, {"b", true})->in_doubt,
+                 "are lost"));
 }
 
 TEST_CASE_FIXTURE(offices, "a restore waits until the former group has ended") {

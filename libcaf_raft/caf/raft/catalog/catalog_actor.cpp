@@ -262,8 +262,7 @@ private:
       co_return ok.error();
     co_await members_.await_starts(until::dispensable);
     backup_sources result;
-    result.has_senders = state.runs_version_3
-                         && node.actors.directory->has_senders;
+    result.has_senders = state.runs_version_3 && routing_.may_have_senders();
     // A backup names each group that it lacks by an id, so these get unused ones.
     for (auto& [group, x] : state.restoring)
       if (!state.records.contains(group))

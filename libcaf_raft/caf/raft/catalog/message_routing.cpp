@@ -77,9 +77,18 @@ message_routing::receiver_for(const find_receiver& request) {
 
 // -- restores -----------------------------------------------------------------
 
+bool message_routing::may_have_senders() const {
+  auto is_newer = [own = catalog_.node.types.versions.newest](auto& x) {
+    return x.second.profile.newest > own;
+  };
+  return directory_.has_senders
+         || std::ranges::any_of(catalog_.state.nodes, is_newer);
+}
+
 task<result_of<done>> message_routing::begin(begin_restore request) {
-  if (!directory_.has_senders)
-    co_return done{};
+  auto is_current = co_await catalog_.catch_up();
+  if (!is_current || !may_have_senders())
+    co_return is_current;
   auto ok = co_await catalog_.commit(request);
   // No message has a route before all nodes are updated.
   if (!ok && ok.error().code != errc::update_pending)

@@ -12,6 +12,9 @@ public:
 
   task<> find(find_receiver request);
 
+  /// Also true if another node has a newer state machine, which may have an outbox.
+  bool may_have_senders() const;
+
   task<result_of<done>> begin(begin_restore request);
 
   /// Returns whether a group may get a restored state: `begin` has named it, or need not.

@@ -126,9 +126,10 @@ bool applier_state::check_sent(const settled_range& x) {
     "the group has settled a message of entry {} that this member has not sent",
     x.last.entry.value);
   if (env_.skipped.empty())
-    fail(problem,
-         "the state machine sends other messages than it did before. Start the "
-         "former program, and make the change in a new version");
+    fail(problem, "the state machine sends other messages than it did before. "
+                  "Make sure that apply is deterministic, also in the order of "
+                  "its messages. If you have changed it, start the former "
+                  "program, and make the change in a new version");
   else if (!env_.catalog && self_ != nullptr)
     fail(problem,
          "a skipped entry had already led to messages. Start the members "
