@@ -602,6 +602,22 @@ TEST_CASE_FIXTURE(
                  "are lost"));
 }
 
+TEST_CASE_FIXTURE(offices,
+                  "a restore that is repeated at another node warns, too") {
+  all.ask(node_1, in_catalog::create{"silent", {server_id{5}}}).value();
+  all.save(node_1, backup).value();
+  for (auto id : sim.ids())
+    sim.network().cut(id, server_id{5});
+  sim.run_for(15s);
+  // By then, it waits for the messages of "silent".
+  sim.at(sim.now() + 4s, [&] { sim.crash(server_id{4}, crash_kind::power); });
+  REQUIRE(!all.restore(server_id{4}, backup, {"c", true}));
+  sim.start(server_id{4});
+  sim.run_for(5s);
+  CHECK(contains(all.restore(node_1, backup, {"c", true})->in_doubt,
+                 "nodes (5) is cut off"));
+}
+
 TEST_CASE_FIXTURE(offices, "a restore waits until the former group has ended") {
   all.save(node_1, backup).value();
   for (auto id : sim.ids())

@@ -65,8 +65,9 @@ private:
 
   bool may_serve() const {
     // During a move, the group may already have other voters than its record.
-    if (std::ranges::any_of(group_.members.members,
-                            [](auto& x) { return x.promote || x.leave; }))
+    if (group_.members.voters.empty()
+        || std::ranges::any_of(group_.members.members,
+                               [](auto& x) { return x.promote || x.leave; }))
       return !unconfirmed_.empty();
     return core::is_quorum(group_.members, [&](server_id id) {
       return unconfirmed_.contains(id.value);

@@ -244,17 +244,39 @@ task<result_of<done>> group_restorer::publish_restored() {
     next_.former = listed;
   auto ok = co_await publish();
   if (ok && next_.former.id)
-    ending_.emplace(name, await_end_of_group(self, catalog_.node,
-                                             std::exchange(next_.former, {})));
+    watch_end_of(std::exchange(next_.former, {}));
   co_return ok;
 }
 
+void group_restorer::watch_end_of(const record& former) {
+  if (std::pair key{former.name, former.id}; !ending_.contains(key))
+    ending_.emplace(key, await_end_of_group(self, catalog_.node, former));
+}
+
+/// A restore may end at another node than it began. Any node may have had such a former group.
+void group_restorer::watch_groups_replaced_elsewhere() {
+  auto& state = catalog_.state;
+  record former;
+  for (auto& [id, node] : state.nodes)
+    former.members.members.emplace_back().id = id;
+  for (auto& [name, x] : state.restoring)
+    if (x.former && !x.is_missing && x.former != state.at(name).id) {
+      former.name = name;
+      former.id = x.former;
+      watch_end_of(former);
+    }
+}
+
 task<result_of<std::string>> group_restorer::end(end_restore request) {
+  auto ok = co_await catalog_.catch_up();
+  if (!ok)
+    co_return ok.error();
+  watch_groups_replaced_elsewhere();
   auto result = co_await routing_.end(request);
   while (result && !request.has_failed) {
-    auto i = request.only.empty() ? ending_.begin()
-                                  : ending_.find(request.only);
-    if (i == ending_.end())
+    auto i = ending_.lower_bound({request.only, group_id{}});
+    if (i == ending_.end()
+        || (!request.only.empty() && i->first.first != request.only))
       break;
     auto check = ending_.extract(i);
     auto warning = co_await check.mapped();

@@ -55,6 +55,8 @@ private:
   task<> give_up(failure why);
   task<> begin_log();
   task<result_of<done>> publish_restored();
+  void watch_end_of(const record& former);
+  void watch_groups_replaced_elsewhere();
   task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);
   task<result_of<done>> check_unchanged(record x, index_t last);
@@ -72,8 +74,8 @@ private:
   message_routing& routing_;
   bool is_busy_ = false;
   unfinished next_;
-  /// By the names of the groups that restores have replaced: their `await_end_of_group`.
-  std::multimap<std::string, task<std::string>> ending_;
+  /// By the names and ids of the groups that restores have replaced: their `await_end_of_group`.
+  std::map<std::pair<std::string, group_id>, task<std::string>> ending_;
 };
 
 } // namespace caf::raft::in_catalog
