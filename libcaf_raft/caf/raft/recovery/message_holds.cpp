@@ -36,6 +36,10 @@ in_actor::task<result_of<bool>> message_holds::hold(group_id id,
                                                     group_actor member) {
   auto request = commit_operation(self, member, op::hold{cut_, hold_time});
   auto result = co_await request;
+  if (!result && result.error().code == errc::rejected
+      && result.error().text.empty())
+    co_return failure{errc::rejected,
+                      "it has too many sessions, and a backup needs one"};
   if (!result)
     co_return result.error();
   all_[id] = {member, as_client::session_id{result->entry.index.value}};
