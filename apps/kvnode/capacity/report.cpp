@@ -34,7 +34,7 @@ raft::finding finding_of(space_shortage x) {
   auto text = fmt::format(
     "The disk has no room for new values at {} of the members.", x.members);
   if (x.stops_values)
-    text += " That is a majority, so all members refuse values.";
+    text += " The others are no majority, so all members refuse values.";
   return {"members_lack_space",
           x.stops_values ? raft::log_level::error : raft::log_level::warning,
           text,
@@ -42,15 +42,19 @@ raft::finding finding_of(space_shortage x) {
           "ones. Free some space on their disks."};
 }
 
-} // namespace
-
-bool capacity_report::is_full() const {
-  auto reaches = [this](uint64_t size, uint64_t most) {
+bool is_at_limit(const store_usage& store) {
+  auto reaches = [&](uint64_t size, uint64_t most) {
     return size >= most - most / 100
            || (store.is_refusing && is_near_limit(size, most));
   };
   return reaches(store.data_bytes, store.limit)
          || reaches(store.memory_bytes, store.memory_limit);
+}
+
+} // namespace
+
+bool capacity_report::is_full() const {
+  return is_at_limit(store) || store.shortage.stops_values;
 }
 
 std::string size_for_people(uint64_t bytes) {
@@ -90,7 +94,7 @@ std::vector<raft::finding> findings_of(const capacity_report& x) {
              + " " + more_memory;
     forecast = std::exchange(is_near, true) ? forecast : "";
   }
-  if (x.is_full())
+  if (is_at_limit(x.store))
     result.push_back({"store_full", raft::log_level::error,
                       fmt::format("The store is full: {}. Writes that add "
                                   "data are refused; reads and deletes work.",

@@ -40,12 +40,16 @@ job keep_leases_and_history(const member_parts& member) {
         && !opts.ready_line.empty())
       opts.node.log_lines({raft::log_level::info, {}, opts.ready_line});
   };
-  auto limits = [facts, content = member.content] {
+  auto limits = [facts, content = member.content,
+                 lacks_space = false]() mutable {
     auto measured = facts->capacity->report();
     auto result = measured.own;
     if (!content->present().expects_values_on_disk)
       result.by_disk = share_without_checkpoints(result.by_disk, measured.disk);
-    result.lacks_space = !content->shared_state()->values->refusal().empty();
+    // While a member frees space, it holds its own clients back, but not those of the others.
+    lacks_space = !content->shared_state()->values->admits(0)
+                  || (lacks_space && content->folder()->lacks_space());
+    result.lacks_space = lacks_space;
     return result;
   };
   start_store_jobs(member.group, {.id = facts->member,

@@ -24,13 +24,13 @@ cluster_limits limits_of_cluster(std::span<const member_limits> members) {
   auto data = disks.empty() ? smallest
                             : std::min(smallest, disks[(disks.size() - 1) / 2]);
   // A result is copied several times on its way to the client.
-  return {.data = data,
-          .memory = memory,
-          .history = std::max(data / 8, least_history),
-          .history_memory = std::max(std::min(memory / 16, data / 2),
-                                     least_history),
-          .result = std::max(std::min(smallest / 8, memory / 16), least_result),
-          .shortage = {lacking, lacking > members.size() / 2}};
+  return {
+    .data = data,
+    .memory = memory,
+    .history = std::max(data / 8, least_history),
+    .history_memory = std::max(std::min(memory / 16, data / 2), least_history),
+    .result = std::max(std::min(smallest / 8, memory / 16), least_result),
+    .shortage = {lacking, lacking > 0 && lacking >= members.size() - lacking}};
 }
 
 bool is_up_to_date(const member_limits& told, const member_limits& present) {

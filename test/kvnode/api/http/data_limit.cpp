@@ -65,14 +65,15 @@ TEST_CASE("the smallest memory limits a cluster, and the disks of a majority") {
   CHECK(of_one.result == 100 << 20);
 }
 
-TEST_CASE("only a majority of several members stops values") {
+TEST_CASE("values stop if the members with space are no majority") {
   auto stops = [](const std::vector<member_limits>& xs) {
     return limits_of_cluster(xs).shortage.stops_values;
   };
   member_limits full{.lacks_space = true};
   CHECK(stops({full, full, {}}));
   CHECK_FALSE(stops({full, {}, {}}));
-  CHECK_FALSE(stops({full, {}}));
+  CHECK(stops({full, {}}));
+  CHECK_FALSE(stops({}));
   CHECK_FALSE(stops({full}));
 }
 
