@@ -587,6 +587,9 @@ TEST_CASE_FIXTURE(offices,
   CAPTURE(text);
   CHECK(text.starts_with(R"(The former group "c" has not answered)"));
   CHECK(std::ranges::count(text, '\n') == 1);
+  INFO("and so does its repetition");
+  CHECK(
+    contains(all.restore(node_1, backup, {"c", true})->in_doubt, "is cut off"));
 }
 
 TEST_CASE_FIXTURE(

@@ -34,11 +34,11 @@ public:
       return;
     if (now(self_) < deadline_)
       return ask();
-    finish(
-      fmt::format("The former group {:?} has not answered. If any of its nodes "
-                  "({}) is cut off, stop that node: it may go on serving the "
-                  "former group, and those writes will be lost.",
-                  group_.name, fmt::join(unconfirmed_, ", ")));
+    finish(fmt::format(
+      "The former group {:?} has not answered. If any of these nodes "
+      "({}) is cut off, stop that node: it may go on serving the "
+      "former group, and those writes will be lost.",
+      group_.name, fmt::join(unconfirmed_, ", ")));
   }
 
   void on(const remote_found& msg) {

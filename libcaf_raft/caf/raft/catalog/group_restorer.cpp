@@ -244,17 +244,12 @@ task<result_of<done>> group_restorer::publish_restored() {
     next_.former = listed;
   auto ok = co_await publish();
   if (ok && next_.former.id)
-    watch_end_of(std::exchange(next_.former, {}));
+    replaced_[next_.former.id] = next_.former;
   co_return ok;
 }
 
-void group_restorer::watch_end_of(const record& former) {
-  if (std::pair key{former.name, former.id}; !ending_.contains(key))
-    ending_.emplace(key, await_end_of_group(self, catalog_.node, former));
-}
-
 /// A restore may end at another node than it began. Any node may have had such a former group.
-void group_restorer::watch_groups_replaced_elsewhere() {
+void group_restorer::note_groups_replaced_elsewhere() {
   auto& state = catalog_.state;
   record former;
   for (auto& [id, node] : state.nodes)
@@ -263,7 +258,7 @@ void group_restorer::watch_groups_replaced_elsewhere() {
     if (x.former && !x.is_missing && x.former != state.at(name).id) {
       former.name = name;
       former.id = x.former;
-      watch_end_of(former);
+      replaced_.emplace(former.id, former);
     }
 }
 
@@ -271,16 +266,19 @@ task<result_of<std::string>> group_restorer::end(end_restore request) {
   auto ok = co_await catalog_.catch_up();
   if (!ok)
     co_return ok.error();
-  watch_groups_replaced_elsewhere();
+  note_groups_replaced_elsewhere();
+  std::map<group_id, task<std::string>> checks;
+  for (auto& [id, x] : replaced_)
+    if (!request.has_failed && (request.only.empty() || request.only == x.name))
+      checks.emplace(id, await_end_of_group(self, catalog_.node, x));
   auto result = co_await routing_.end(request);
-  while (result && !request.has_failed) {
-    auto i = ending_.lower_bound({request.only, group_id{}});
-    if (i == ending_.end()
-        || (!request.only.empty() && i->first.first != request.only))
-      break;
-    auto check = ending_.extract(i);
-    auto warning = co_await check.mapped();
-    *result += warning.empty() ? "" : warning + "\n";
+  for (auto& x : checks) {
+    auto warning = co_await x.second;
+    // A warning is repeated at the next restore, since this client may be gone.
+    if (warning.empty())
+      replaced_.erase(x.first);
+    else if (result)
+      *result += warning + "\n";
   }
   co_return result;
 }

@@ -55,8 +55,7 @@ private:
   task<> give_up(failure why);
   task<> begin_log();
   task<result_of<done>> publish_restored();
-  void watch_end_of(const record& former);
-  void watch_groups_replaced_elsewhere();
+  void note_groups_replaced_elsewhere();
   task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);
   task<result_of<done>> check_unchanged(record x, index_t last);
@@ -74,8 +73,8 @@ private:
   message_routing& routing_;
   bool is_busy_ = false;
   unfinished next_;
-  /// By the names and ids of the groups that restores have replaced: their `await_end_of_group`.
-  std::map<std::pair<std::string, group_id>, task<std::string>> ending_;
+  /// The groups that restores have replaced, until they are known to have ended.
+  std::map<group_id, record> replaced_;
 };
 
 } // namespace caf::raft::in_catalog

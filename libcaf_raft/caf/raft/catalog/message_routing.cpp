@@ -99,7 +99,7 @@ task<result_of<done>> message_routing::begin(begin_restore request) {
 bool message_routing::may_restore(const std::string& name) const {
   auto& state = catalog_.state;
   auto i = state.restoring.find(name);
-  return !directory_.has_senders || !state.runs_version_3
+  return !may_have_senders() || !state.runs_version_3
          || (i != state.restoring.end() && !i->second.is_missing);
 }
 
