@@ -97,7 +97,7 @@ private:
   complaint complain_;
 };
 
-/// Member N has a limit of N times `unit`.
+/// Member N has a limit of N times `unit`. Member 3 says that it lacks space.
 class limited_cluster {
 public:
   limited_cluster(
@@ -170,13 +170,16 @@ private:
     };
     result.application = [this, unit](server_id id, raft::group_id,
                                       const raft::group_actor& group) {
-      start_store_jobs(group, {.id = id,
-                               .name = "member",
-                               .history = {.bytes = 4000},
-                               .changes = contents_[id],
-                               .limits = [id, unit] {
-                                 return member_limits{id.value * unit};
-                               }});
+      start_store_jobs(group,
+                       {.id = id,
+                        .name = "member",
+                        .history = {.bytes = 4000},
+                        .changes = contents_[id],
+                        .limits = [id, unit] {
+                          return member_limits{.max_data = id.value * unit,
+                                               .by_memory = 1 << 30,
+                                               .lacks_space = id.value == 3};
+                        }});
       return std::make_shared<raft::group_actor>(group);
     };
     return result;

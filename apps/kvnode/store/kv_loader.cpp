@@ -132,6 +132,8 @@ bool kv_loader::gather(raft::bytes_view& from, size_t size,
 }
 
 void kv_loader::take_numbers(raft::bytes_view from) {
+  // The item before may have had more numbers.
+  numbers_ = {};
   auto* first = reinterpret_cast<const unsigned char*>(from.data());
   for (size_t i = 0; i < from.size() / number_size; ++i)
     numbers_[i] = boost::endian::load_little_u64(first + i * number_size);
@@ -151,9 +153,8 @@ void kv_loader::take_item(std::string_view first, std::string_view second) {
       refuse("its members are not in order");
     member_records[id] = {std::string{first}, std::string{second}};
     if (has_limits_)
-      member_records[id].limits = {numbers_[3], numbers_[4],
-                                   has_memory_ ? numbers_[5] : 0,
-                                   has_memory_ && numbers_[6] != 0};
+      member_records[id].limits = {numbers_[3], numbers_[4], numbers_[5],
+                                   numbers_[6] != 0};
     --member_records_left_;
   } else if (next_ == item::user) {
     take_user_change(first, second);

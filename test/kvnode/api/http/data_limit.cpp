@@ -136,6 +136,16 @@ TEST_CASE_FIXTURE(full_store, "a snapshot keeps the size and the limit") {
   CHECK(bytes_of(other.store) == bytes_of(store));
 }
 
+TEST_CASE_FIXTURE(full_store, "a snapshot keeps all that members have told") {
+  for (uint64_t id : {1, 2})
+    ask(member_record{
+      raft::server_id{id}, "name", "urls", {5000, 6000, 7000, true}});
+  store_fixture other;
+  load(other.store, bytes_of(store), 7);
+  CHECK(other.shared->usage().shortage.members == 2);
+  CHECK(bytes_of(other.store) == bytes_of(store));
+}
+
 TEST_CASE("a snapshot of format 2 is loaded, and has no limit") {
   bytes old;
   auto add = [&](std::initializer_list<uint8_t> numbers,
