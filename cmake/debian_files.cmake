@@ -4,8 +4,8 @@
 set(from "${CMAKE_CURRENT_LIST_DIR}/../packaging/debian")
 set(to "${CPACK_TEMPORARY_DIRECTORY}/kvnode")
 if(EXISTS "${to}")
-  file(INSTALL "${from}/kvnode.conf" DESTINATION "${to}/etc")
-  file(INSTALL "${from}/kvnode.service" DESTINATION "${to}/usr/lib/systemd/system")
+  file(COPY "${from}/kvnode.conf" DESTINATION "${to}/etc")
+  file(COPY "${from}/kvnode.service" DESTINATION "${to}/usr/lib/systemd/system")
 endif()
 
 # The packages must not depend on the umask.
