@@ -230,8 +230,9 @@ job report_unwritten_values(const member_parts& member) {
         {"disk_full", raft::log_level::error,
          "This member cannot store new values: " + why + ".",
          "Free space on the disk of the data directory. The member "
-         "then continues by itself. If you delete keys to make room, write an "
-         "empty value afterwards, and compact the history."});
+         "then continues by itself. If you delete keys to make room, delete "
+         "one more small key "
+         "or write an empty value afterwards, and compact the history."});
   };
   result.reports.health = [problem](const raft::status&, auto& verdict) {
     if (auto why = problem(); !why.empty() && !verdict)
