@@ -2,6 +2,7 @@
 
 #include "caf/raft/core/messages.hpp"
 #include "caf/raft/data/operation.hpp"
+#include "caf/raft/detail/crc32c.hpp"
 
 #include <fmt/format.h>
 
@@ -313,6 +314,11 @@ void invariants::on_applied(group_id id, server_id member, index_t index,
   auto* disk = disks_[member];
   auto* log = disk->find(id);
   auto* x = log == nullptr ? nullptr : log->find(index);
+  // While a command waits for the machine's disk, the leader's snapshot may replace the log.
+  if (auto known = group.applied.find(index);
+      log != nullptr && index <= log->base.index && known != group.applied.end()
+      && known->second == crc32c(0, command))
+    return;
   if (x == nullptr || disk->durable_index(id) < index) {
     complain(fmt::format("{} applies entry {} before it is durable there",
                          name(member), index.value));
