@@ -19,7 +19,7 @@ function(caf_raft_public_headers root result)
                support/automatic_certificate
                support/certificate_authority support/control_groups support/countdown
                support/pem support/plain_text support/repeated_task support/tcp_socket
-               support/tls_identity support/watched_files)
+               support/tls_context support/tls_identity support/watched_files)
     list(APPEND pending caf/raft/${name}.hpp)
   endforeach()
   # Those of the last release stay, also if no other one includes them.
