@@ -34,8 +34,8 @@ struct member_limits {
 /// The members that have told the others that they lack space.
 struct alignas(8) space_shortage {
   uint32_t members = 0;
-  /// They are a majority. Then no member admits values, since those would use up the space that
-  /// this majority needs to free old values. Commands in the log are applied as ever.
+  /// They are at least half of all. Then no member admits values, which would use up the space that
+  /// these members need to free old values. Commands in the log are applied as ever.
   bool stops_values = false;
 };
 

@@ -47,7 +47,7 @@ struct json_offer;
 struct server_settings {
   /// The title of the console.
   std::string name = "raft";
-  /// A name or an address. With `0.0.0.0`, other machines can connect, too.
+  /// A name or an address. With `0.0.0.0`, other machines can connect, by IPv4 and IPv6.
   std::string host = "127.0.0.1";
   /// Zero: any free one (`server::address`).
   uint16_t port = 0;

@@ -12,7 +12,7 @@
 namespace caf::raft {
 
 /// Keeps a member without a cluster from helping to found one while it hears of a running
-/// one (docs/library/membership.md). It may only have lost its directory, and its list of
+/// one (docs/internals/bootstrap.md). It may only have lost its directory, and its list of
 /// initial members may be out of date. But members that know its address keep connecting to
 /// it, so it listens first.
 ///

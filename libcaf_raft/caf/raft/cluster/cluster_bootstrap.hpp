@@ -14,7 +14,7 @@
 namespace caf::raft {
 
 /// What a member without a cluster knows of the other initial members
-/// (docs/library/membership.md): which of them have introduced themselves with the same list,
+/// (docs/internals/bootstrap.md): which of them have introduced themselves with the same list,
 /// and what is wrong with the rest. Those that are present agree on a cluster by `founding`.
 class cluster_bootstrap {
 public:
@@ -135,7 +135,7 @@ result_of<done> check_same_members(const std::vector<std::string>& list,
 result_of<done> check_joined_members(const std::set<std::string>& others,
                                      const bootstrapped& msg);
 
-/// Checks whether to accept a connection (docs/library/membership.md, "Who is let in").
+/// Checks whether to accept a connection (docs/internals/bootstrap.md, "Who is let in").
 /// The sender's release must not be too old. The protocol versions must match,
 /// so must the id that the sender expects here, and the cluster ids, if both
 /// have one. The sender need not be in our

@@ -28,7 +28,7 @@ struct founder {
 };
 
 /// How the initial members agree on one cluster: its id, its voters and its first state
-/// (docs/library/membership.md). This is single-decree Paxos (Lamport, "Paxos Made Simple")
+/// (docs/internals/bootstrap.md). This is single-decree Paxos (Lamport, "Paxos Made Simple")
 /// with one kind of message: each member repeats to all others what it has stored.
 ///
 /// - A member promises the highest ballot that it hears of.

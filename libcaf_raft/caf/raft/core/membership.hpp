@@ -30,7 +30,7 @@ bool is_joint(const configuration& conf);
 server_id highest_id(const configuration& conf);
 
 /// Whether the configuration names this incarnation of a member. Only then do
-/// its votes and acknowledgements count (docs/library/membership.md).
+/// its votes and acknowledgements count (docs/internals/bootstrap.md).
 bool names(const configuration& conf, const member_identity& identity);
 
 /// Returns all members except `self`: those that a leader sends to and a

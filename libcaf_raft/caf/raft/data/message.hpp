@@ -337,7 +337,7 @@ struct refusal {
 };
 
 /// A member that does not belong to a cluster yet introduces itself
-/// (docs/library/membership.md).
+/// (docs/internals/bootstrap.md).
 struct introduce {
   member_identity from{};
   std::string address;

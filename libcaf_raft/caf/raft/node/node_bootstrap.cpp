@@ -9,7 +9,7 @@
 #include <variant>
 
 // How a member without a cluster gets into one, and how the members of that
-// cluster help it (docs/library/membership.md).
+// cluster help it (docs/internals/bootstrap.md).
 
 namespace caf::raft {
 
