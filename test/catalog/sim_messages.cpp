@@ -587,19 +587,22 @@ TEST_CASE_FIXTURE(offices,
   CAPTURE(text);
   CHECK(text.starts_with(R"(The former group "c" has not answered)"));
   CHECK(std::ranges::count(text, '\n') == 1);
-  INFO("and so does its repetition");
-  CHECK(
-    contains(all.restore(node_1, backup, {"c", true})->in_doubt, "is cut off"));
+  INFO("and so does its repetition at another node, until the group has ended");
+  CHECK(all.restore(node_1 + 1, backup, {"c", true})->in_doubt == text);
+  sim.network().mend_all();
+  sim.run_for(20s);
+  CHECK(all.restore(node_1, backup, {"c", true})->in_doubt == "");
+  crash(5);
+  CHECK(all.restore(node_1, backup, {"c", true})->in_doubt == "");
 }
 
-TEST_CASE_FIXTURE(
-  offices, "a node without an outbox checks the messages of newer nodes") {
+TEST_CASE_FIXTURE(offices,
+                  "a node without an outbox checks the messages of others") {
   all.save(node_1, backup).value();
   deliver({"a", "b"});
   without_outbox = server_id{4};
   crash(4);
   sim.start(without_outbox);
-  update(5);
   sim.run_for(10s);
   CHECK(contains(all.restore(without_outbox, backup, {"b", true})->in_doubt,
                  "are lost"));

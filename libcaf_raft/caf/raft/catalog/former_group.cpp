@@ -65,9 +65,8 @@ private:
 
   bool may_serve() const {
     // During a move, the group may already have other voters than its record.
-    if (group_.members.voters.empty()
-        || std::ranges::any_of(group_.members.members,
-                               [](auto& x) { return x.promote || x.leave; }))
+    if (std::ranges::any_of(group_.members.members,
+                            [](auto& x) { return x.promote || x.leave; }))
       return !unconfirmed_.empty();
     return core::is_quorum(group_.members, [&](server_id id) {
       return unconfirmed_.contains(id.value);
@@ -95,8 +94,7 @@ private:
   alarm<wake> alarm_;
 };
 
-} // namespace
-
+/// @returns A warning, or an empty text if the group has ended.
 task<std::string> await_end_of_group(scheduled_actor* self, const host& node,
                                      record former) {
   awaited_reply<outcome> reply{self};
@@ -110,6 +108,45 @@ task<std::string> await_end_of_group(scheduled_actor* self, const host& node,
   if (!warning.empty())
     node.actors.say.warning(warning);
   co_return warning;
+}
+
+bool has_lost_a_node(const table& state, const record& x) {
+  return std::ranges::any_of(x.members.members, [&](auto& y) {
+    return !state.nodes.contains(y.id);
+  });
+}
+
+} // namespace
+
+task<std::string> await_replaced_groups(scheduled_actor* self,
+                                        catalog_copy& catalog,
+                                        std::string only) {
+  auto& state = catalog.state;
+  forget_replaced command;
+  std::map<group_id, task<std::string>> checks;
+  for (auto& [id, x] : state.replaced) {
+    if (!only.empty() && x.name != only)
+      continue;
+    checks.emplace(id, await_end_of_group(self, catalog.node, x));
+    // A node that has left the catalog never answers. Other warnings are repeated at the next
+    // restore, since this client may be gone.
+    if (has_lost_a_node(state, x))
+      command.groups.insert(id);
+  }
+  std::string result;
+  for (auto& x : checks) {
+    auto warning = co_await x.second;
+    if (warning.empty())
+      command.groups.insert(x.first);
+    else
+      result += warning + "\n";
+  }
+  // Before version 3, only the copies of the table know the replaced groups.
+  if (!state.runs_version_3)
+    state.apply(state.last, command);
+  else if (!command.groups.empty())
+    std::ignore = co_await catalog.commit(command);
+  co_return result;
 }
 
 } // namespace caf::raft::in_catalog

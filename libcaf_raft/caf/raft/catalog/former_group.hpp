@@ -4,11 +4,12 @@
 
 namespace caf::raft::in_catalog {
 
-/// Waits until so many nodes have ended their members of a replaced group that the others can
+/// Waits until so many nodes have ended their members of each replaced group that the others can
 /// commit nothing. A node that is cut off does not hear of the replacement.
-/// @param former If it lists no voters, all of its members have to end.
-/// @returns A warning with the other nodes if that takes too long, or else an empty text.
-task<std::string> await_end_of_group(scheduled_actor* self, const host& node,
-                                     record former);
+/// @param only The name of the only group to wait for; empty for all.
+/// @returns A line for each group whose nodes take too long.
+task<std::string> await_replaced_groups(scheduled_actor* self,
+                                        catalog_copy& catalog,
+                                        std::string only);
 
 } // namespace caf::raft::in_catalog

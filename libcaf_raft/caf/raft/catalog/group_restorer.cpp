@@ -75,7 +75,7 @@ task<result_of<bool>> group_restorer::restore(restore_part request) {
 task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
   result_of<done> ok = done{};
   if (x.number == 0) {
-    ok = co_await catalog_.catch_up();
+    ok = co_await routing_.prepare_restore();
     auto present = catalog_.state.at(x.group.name).id;
     if (ok && present && !replace)
       co_return false;
@@ -88,7 +88,7 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
   if (ok)
     ok = co_await store(std::move(x));
   if (ok && is_last) {
-    ok = co_await publish_restored();
+    ok = co_await publish();
     // After other failures, the client may repeat the record.
     if (!ok && ok.error().code == errc::rejected)
       next_.head = nullptr;
@@ -237,48 +237,12 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
 
 /// A former group that does not answer is no reason to refuse, since a restore is also the way
 /// back for a group whose nodes are lost.
-task<result_of<done>> group_restorer::publish_restored() {
-  auto name = next_.command.name;
-  if (auto listed = catalog_.state.at(name);
-      listed.id == next_.command.replaces)
-    next_.former = listed;
-  auto ok = co_await publish();
-  if (ok && next_.former.id)
-    replaced_[next_.former.id] = next_.former;
-  co_return ok;
-}
-
-/// A restore may end at another node than it began. Any node may have had such a former group.
-void group_restorer::note_groups_replaced_elsewhere() {
-  auto& state = catalog_.state;
-  record former;
-  for (auto& [id, node] : state.nodes)
-    former.members.members.emplace_back().id = id;
-  for (auto& [name, x] : state.restoring)
-    if (x.former && !x.is_missing && x.former != state.at(name).id) {
-      former.name = name;
-      former.id = x.former;
-      replaced_.emplace(former.id, former);
-    }
-}
-
 task<result_of<std::string>> group_restorer::end(end_restore request) {
-  auto ok = co_await catalog_.catch_up();
-  if (!ok)
-    co_return ok.error();
-  note_groups_replaced_elsewhere();
-  std::map<group_id, task<std::string>> checks;
-  for (auto& [id, x] : replaced_)
-    if (!request.has_failed && (request.only.empty() || request.only == x.name))
-      checks.emplace(id, await_end_of_group(self, catalog_.node, x));
   auto result = co_await routing_.end(request);
-  for (auto& x : checks) {
-    auto warning = co_await x.second;
-    // A warning is repeated at the next restore, since this client may be gone.
-    if (warning.empty())
-      replaced_.erase(x.first);
-    else if (result)
-      *result += warning + "\n";
+  if (result && !request.has_failed) {
+    auto warnings = co_await await_replaced_groups(self, catalog_,
+                                                   request.only);
+    *result += warnings;
   }
   co_return result;
 }
@@ -287,10 +251,6 @@ task<result_of<std::string>> group_restorer::end(end_restore request) {
 task<result_of<done>> group_restorer::publish() {
   if (catalog_.state.at(next_.command.name).id == next_.command.id)
     co_return done{};
-  if (!routing_.may_restore(next_.command.name))
-    co_return failure{errc::rejected,
-                      "another command has ended this restore, or kvctl is "
-                      "older than 0.4.0. Repeat the restore"};
   auto listed = co_await catalog_.commit(next_.command);
   if (!listed)
     co_return listed.error();

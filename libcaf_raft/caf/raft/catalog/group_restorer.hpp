@@ -40,8 +40,6 @@ private:
     /// The number of parts that are on the disk.
     uint64_t stored = 0;
     std::shared_ptr<trial_load> trial{};
-    /// The group that it replaces, as the catalog has last listed it.
-    record former{};
     /// The answer to records that do not continue it.
     failure problem{errc::rejected, "the restore was interrupted. Repeat it"};
   };
@@ -54,8 +52,6 @@ private:
   void end_trial();
   task<> give_up(failure why);
   task<> begin_log();
-  task<result_of<done>> publish_restored();
-  void note_groups_replaced_elsewhere();
   task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);
   task<result_of<done>> check_unchanged(record x, index_t last);
@@ -73,8 +69,6 @@ private:
   message_routing& routing_;
   bool is_busy_ = false;
   unfinished next_;
-  /// The groups that restores have replaced, until they are known to have ended.
-  std::map<group_id, record> replaced_;
 };
 
 } // namespace caf::raft::in_catalog

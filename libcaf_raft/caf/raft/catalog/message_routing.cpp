@@ -35,11 +35,27 @@ message_routing::message_routing(catalog_copy& catalog, local_members& members)
 
 // -- routes -------------------------------------------------------------------
 
+/// Afterwards the copy has `has_senders`, unless a node still runs 0.3.0.
+task<result_of<done>> message_routing::note_senders() {
+  if (catalog_.state.has_senders || !catalog_.state.runs_version_3)
+    co_return done{};
+  report_senders command;
+  auto noted = co_await catalog_.commit(command);
+  if (!noted)
+    co_return noted.error();
+  auto result = co_await catalog_.catch_up();
+  co_return result;
+}
+
 task<> message_routing::find(find_receiver request) {
+  auto& state = catalog_.state;
   result_of<done> ok = done{};
   // An old copy can confirm a route, but must not change or deny one.
-  if (!request.route || catalog_.state.at(request.to.name).id != request.route)
+  if (!state.has_senders || !request.route
+      || state.at(request.to.name).id != request.route)
     ok = co_await catalog_.catch_up();
+  if (ok)
+    ok = co_await note_senders();
   receiver_found answer{request.id};
   if (ok)
     answer.receiver = receiver_for(request);
@@ -53,7 +69,7 @@ result_of<message_receiver>
 message_routing::receiver_for(const find_receiver& request) {
   auto& state = catalog_.state;
   auto wait = [](const char* why) { return failure{errc::rejected, why}; };
-  if (!state.runs_version_3)
+  if (!state.has_senders)
     return wait("not all nodes are known to run 0.4.0 or later");
   auto& sender = request.sender_name;
   if (!sender.empty() && state.at(sender).id != request.sender)
@@ -78,29 +94,24 @@ message_routing::receiver_for(const find_receiver& request) {
 // -- restores -----------------------------------------------------------------
 
 bool message_routing::may_have_senders() const {
-  auto is_newer = [own = catalog_.node.types.versions.newest](auto& x) {
-    return x.second.profile.newest > own;
-  };
-  return directory_.has_senders
-         || std::ranges::any_of(catalog_.state.nodes, is_newer);
+  return catalog_.state.has_senders || directory_.has_senders;
+}
+
+task<result_of<done>> message_routing::prepare_restore() {
+  auto ok = co_await catalog_.catch_up();
+  if (ok && directory_.has_senders)
+    ok = co_await note_senders();
+  co_return ok;
 }
 
 task<result_of<done>> message_routing::begin(begin_restore request) {
-  auto is_current = co_await catalog_.catch_up();
-  if (!is_current || !may_have_senders())
-    co_return is_current;
-  auto ok = co_await catalog_.commit(request);
-  // No message has a route before all nodes are updated.
-  if (!ok && ok.error().code != errc::update_pending)
-    co_return ok.error();
+  auto ok = co_await prepare_restore();
+  if (!ok || !catalog_.state.has_senders)
+    co_return ok;
+  auto begun = co_await catalog_.commit(request);
+  if (!begun)
+    co_return begun.error();
   co_return done{};
-}
-
-bool message_routing::may_restore(const std::string& name) const {
-  auto& state = catalog_.state;
-  auto i = state.restoring.find(name);
-  return !may_have_senders() || !state.runs_version_3
-         || (i != state.restoring.end() && !i->second.is_missing);
 }
 
 task<result_of<std::string>> message_routing::end(end_restore request) {

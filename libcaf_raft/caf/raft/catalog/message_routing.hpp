@@ -12,13 +12,13 @@ public:
 
   task<> find(find_receiver request);
 
-  /// Also true if another node has a newer state machine, which may have an outbox.
+  /// Returns whether a group has sent messages, or a state machine of this node can.
   bool may_have_senders() const;
 
-  task<result_of<done>> begin(begin_restore request);
+  /// Catches up, and tells the catalog if the groups of a backup may have messages.
+  task<result_of<done>> prepare_restore();
 
-  /// Returns whether a group may get a restored state: `begin` has named it, or need not.
-  bool may_restore(const std::string& name) const;
+  task<result_of<done>> begin(begin_restore request);
 
   /// @returns A line for each doubt.
   task<result_of<std::string>> end(end_restore request);
@@ -26,6 +26,7 @@ public:
   scheduled_actor* self;
 
 private:
+  task<result_of<done>> note_senders();
   result_of<message_receiver> receiver_for(const find_receiver& request);
   task<result_of<std::vector<std::string>>>
   find_doubts(std::set<std::string> restored, bool is_whole_backup);

@@ -15,6 +15,7 @@ void table::upgrade(const entry_info& entry, table_v2& old) {
 group_info table::apply(index_t index, const remove& x) {
   first_with_name.erase(x.name);
   forget(at(x.name).id);
+  std::erase_if(replaced, [&](auto& y) { return y.second.name == x.name; });
   has_removed = has_removed || (runs_version_3 && records.contains(x.name));
   if (auto i = restoring.find(x.name);
       i != restoring.end() && i->second.is_missing)
@@ -23,12 +24,21 @@ group_info table::apply(index_t index, const remove& x) {
 }
 
 verdict table::apply(index_t index, const add_restored& x) {
-  auto before = at(x.name).id;
+  auto before = at(x.name);
+  if (has_senders && before.id != x.id && !has_begun_restore(x.name)) {
+    last = index;
+    return {{},
+            errc::rejected,
+            "groups exchange messages, and were not paused for this restore. "
+            "Repeat it, with kvctl 0.4.0 or later"};
+  }
   auto result = table_v2::apply(index, x);
-  if (at(x.name).id != before)
-    forget(before);
-  if (runs_version_3 && before && at(x.name).id != before)
-    first_with_name.try_emplace(x.name, before);
+  if (!before.id || at(x.name).id == before.id)
+    return result;
+  forget(before.id);
+  replaced[before.id] = before;
+  if (runs_version_3)
+    first_with_name.try_emplace(x.name, before.id);
   return result;
 }
 
@@ -191,8 +201,7 @@ verdict table::apply(index_t index, const begin_restore& x) {
   for (auto& name : records.contains(x.only) ? std::set{x.only} : x.names) {
     auto present = at(name).id;
     // A repetition keeps `former`, which tells whether the group was restored.
-    auto is_begun = restoring.contains(name) && !restoring.at(name).is_missing;
-    if (!is_begun && (!present || x.replaced.contains(name)))
+    if (!has_begun_restore(name) && (!present || x.replaced.contains(name)))
       restoring[name] = {present};
   }
   return {};
@@ -215,6 +224,23 @@ verdict table::apply(index_t index, const report_backup& x) {
   last = index;
   backup_version = x.version;
   return {};
+}
+
+verdict table::apply(index_t index, report_senders) {
+  last = index;
+  has_senders = true;
+  return {};
+}
+
+verdict table::apply(index_t index, const forget_replaced& x) {
+  last = index;
+  for (auto id : x.groups)
+    replaced.erase(id);
+  return {};
+}
+
+bool table::has_begun_restore(const std::string& name) const {
+  return restoring.contains(name) && !restoring.at(name).is_missing;
 }
 
 bool table::awaits_restore(const std::string& name) const {

@@ -59,6 +59,14 @@ struct report_backup {
   uint64_t version = 0;
 };
 
+/// From a node, before it looks up the receiver of the first message between groups.
+struct report_senders {};
+
+/// From a node: no later restore has to wait for the end of these replaced groups.
+struct forget_replaced {
+  std::set<group_id> groups{};
+};
+
 /// A group between `begin_restore` and `end_restore`.
 struct awaited_group {
   /// The group that had its name before; may be none.
@@ -77,12 +85,12 @@ struct has_replaced {
 
 /// The state machine. It also serves as the copy of the older versions, whose rules it
 /// follows until `upgrade`.
-struct table
-  : in_machine::next_version<
-      table_v2,
-      raft::list<update_directories, report_disk, avoid_nodes, report_stalled,
-                 begin_restore, end_restore, report_backup>,
-      raft::list<has_replaced>> {
+struct table : in_machine::next_version<
+                 table_v2,
+                 raft::list<update_directories, report_disk, avoid_nodes,
+                            report_stalled, begin_restore, end_restore,
+                            report_backup, report_senders, forget_replaced>,
+                 raft::list<has_replaced>> {
   using table_v2::upgrade;
   void upgrade(const entry_info& entry, table_v2& old);
 
@@ -99,6 +107,8 @@ struct table
   verdict apply(index_t index, const begin_restore& x);
   verdict apply(index_t index, const end_restore& x);
   verdict apply(index_t index, const report_backup& x);
+  verdict apply(index_t index, report_senders);
+  verdict apply(index_t index, const forget_replaced& x);
 
   using table_v2::query;
   overview query(get_overview) const;
@@ -132,6 +142,12 @@ struct table
   uint64_t backup_version = 0;
   /// For each name that has passed from group to group, the first of these groups.
   std::map<std::string, group_id> first_with_name;
+  /// Groups may have exchanged messages. Restores then have to begin with `begin_restore`,
+  /// whichever program the restoring node runs.
+  bool has_senders = false;
+  /// The groups that restores and recoveries have replaced, and that may still run on nodes
+  /// that are cut off.
+  std::map<group_id, record> replaced;
 
   /// Begins like the older versions, since all answer `whole_table`.
   template <class Archive>
@@ -139,10 +155,12 @@ struct table
     ar(x.records, x.load, x.last, x.is_upgraded, x.details, x.nodes, x.rules,
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
        x.disk_problems, x.avoided, x.stalled, x.restoring, x.has_restored,
-       x.has_removed, x.backup_version, x.first_with_name);
+       x.has_removed, x.backup_version, x.first_with_name, x.has_senders,
+       x.replaced);
   }
 
 private:
+  bool has_begun_restore(const std::string& name) const;
   void forget(group_id group);
   void keep_size(const record& group, uint64_t copies);
   void stop_avoiding(server_id node);
