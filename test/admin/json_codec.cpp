@@ -31,6 +31,25 @@ class hidden {
   int value_ = 0;
 };
 
+struct renamed : hidden {};
+
+struct extended : hidden {
+  int more = 0;
+};
+
+struct described : extended {
+  template <class Archive>
+  friend void json_fields(Archive& ar, described& x) {
+    json_fields(ar, static_cast<hidden&>(x));
+    ar("more", x.more);
+  }
+};
+
+static_assert(caf::raft::admin::names_only_its_base<extended>());
+static_assert(!caf::raft::admin::names_only_its_base<hidden>());
+static_assert(!caf::raft::admin::names_only_its_base<renamed>());
+static_assert(!caf::raft::admin::names_only_its_base<described>());
+
 struct order {
   std::vector<item> items;
   std::optional<bool> gift;

@@ -24,6 +24,26 @@ concept has_json_fields = requires(json_archive& ar, T& x) {
   json_fields(ar, x);
 };
 
+/// Converts to `T`, or else only to its bases.
+template <class T, bool ToItself>
+struct json_argument {
+  template <class U>
+  requires(std::is_base_of_v<U, T>&& std::is_same_v<U, T> == ToItself)
+  operator U&() const;
+};
+
+/// A derived type whose members the `json_fields` of its base would leave out.
+template <class T>
+constexpr bool names_only_its_base() {
+  if constexpr (!has_json_fields<json_argument<
+                  T, false>> || has_json_fields<json_argument<T, true>>)
+    return false;
+  else if constexpr (std::is_aggregate_v<T>)
+    return detail::count_members<T>() > 1;
+  else
+    return true;
+}
+
 /// Marks a type that has the JSON of its `stored_as`.
 struct json_converted {};
 
@@ -400,6 +420,9 @@ struct json_codec<T, json_kind::record> {
     "JSON needs the names of the members of this type: give it template "
     "<class Archive> friend void json_fields(Archive& ar, T& x), which "
     "calls ar(\"name\", x.member) for each");
+  static_assert(
+    !names_only_its_base<T>(),
+    "a derived type with members or constructors needs json_fields of its own");
 
   static json_shape shape() {
     json_shape result{json_kind::record, json_name_of<T>()};
