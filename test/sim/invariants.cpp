@@ -245,6 +245,19 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("behind a compacted log, only the committed command may be applied") {
+  fixture f;
+  f.append(0, {command(1, 1), command(2, 1)});
+  f.sync(0);
+  f.apply(0, 1);
+  f.apply(0, 2);
+  f.begin_after(1, 2, 1);
+  f.apply(1, 1);
+  CHECK(!f.rules.violation());
+  f.apply(1, 2, "y");
+  CHECK(f.complains_of("applies entry 2 before it is durable"));
+}
+
 TEST_CASE("members that apply different entries are detected") {
   fixture f;
   f.append(0, {command(1, 1, "x")});
