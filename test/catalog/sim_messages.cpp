@@ -263,9 +263,9 @@ struct offices {
         result.types.has_outbox = id != without_outbox;
         return result;
       }) {
-    all.settle(node_1, 60s).value();
     if (!has_groups)
       return;
+    all.settle(node_1, 60s).value();
     create("a");
     create("b");
     all.ask(node_1, in_catalog::create{"c", {server_id{5}}}).value();
@@ -606,6 +606,20 @@ TEST_CASE_FIXTURE(offices,
   sim.run_for(10s);
   CHECK(contains(all.restore(without_outbox, backup, {"b", true})->in_doubt,
                  "are lost"));
+}
+
+TEST_CASE_FIXTURE(offices, "a new catalog learns of messages from the backup") {
+  deliver({"b", "c"});
+  all.save(node_1, backup).value();
+  offices next{false, 2};
+  next.all.settle(node_1, 60s).value();
+  next.without_outbox = server_id{4};
+  next.crash(4);
+  next.sim.start(server_id{4});
+  next.sim.run_for(10s);
+  CHECK(!next.all.restore(server_id{4}, backup, {"a"}));
+  CHECK(contains(next.all.restore(server_id{4}, backup, {"a"})->in_doubt,
+                 R"("b" is in the backup)"));
 }
 
 TEST_CASE_FIXTURE(offices,

@@ -263,15 +263,8 @@ private:
     co_await members_.await_starts(until::dispensable);
     backup_sources result;
     result.has_senders = state.runs_version_3 && routing_.may_have_senders();
-    // A backup names each group that it lacks by an id, so these get unused ones.
-    for (auto& [group, x] : state.restoring)
-      if (!state.records.contains(group))
-        result.all.emplace_back(
-          in_backup::saved_group{.name = group,
-                                 .id = group_id{UINT64_MAX - result.all.size()},
-                                 .problem
-                                 = "it is not restored yet; see kvctl catalog"},
-          group_actor{});
+    for (auto& x : unrestored_groups(state))
+      result.all.emplace_back(x, group_actor{});
     for (auto& [group, x] : state.records) {
       auto saved = saved_group_of(state, x);
       // The table may not know yet that a late member has started.

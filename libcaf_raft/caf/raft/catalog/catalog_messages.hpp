@@ -38,6 +38,20 @@ inline in_backup::saved_group saved_group_of(const table& state,
   return {x.name, x.id, wanted_copies(state, x)};
 }
 
+/// Returns the groups that a restore has not created yet. A backup names each group that it
+/// lacks by an id, so these get unused ones.
+inline std::vector<in_backup::saved_group>
+unrestored_groups(const table& state) {
+  std::vector<in_backup::saved_group> result;
+  for (auto& [name, x] : state.restoring)
+    if (!state.records.contains(name))
+      result.push_back(
+        {.name = name,
+         .id = group_id{UINT64_MAX - result.size()},
+         .problem = "it is not restored yet; see kvctl catalog"});
+  return result;
+}
+
 /// Returns as an `in_backup::record_sender`.
 struct restore_part {
   std::string record;

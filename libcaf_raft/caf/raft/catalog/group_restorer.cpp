@@ -1,6 +1,7 @@
 #include "caf/raft/catalog/group_restorer.hpp"
 
 #include "caf/raft/catalog/former_group.hpp"
+#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
@@ -21,19 +22,31 @@ public:
       throw std::runtime_error{"the node is stopped"};
     machine_ = at.make(group);
     loader_ = machine_->loader_of_version(saved.state.version);
-    ledger_left_ = saved.state.ledger_size;
+    ledger_size_ = saved.state.ledger_size;
     return machine_->describe_types();
   }
 
   void add(bytes_view chunk, bool is_last) {
     if (!loader_)
       throw std::runtime_error{"it has no loader"};
-    auto skipped = std::min<uint64_t>(ledger_left_, chunk.size());
-    ledger_left_ -= skipped;
-    if (skipped < chunk.size())
-      loader_->write(chunk.subspan(skipped));
+    auto of_ledger = chunk.first(
+      std::min<uint64_t>(ledger_size_ - ledger_.size(), chunk.size()));
+    ledger_.insert(ledger_.end(), of_ledger.begin(), of_ledger.end());
+    if (of_ledger.size() < chunk.size())
+      loader_->write(chunk.subspan(of_ledger.size()));
     if (is_last)
       loader_->finish();
+  }
+
+  /// Returns whether this group, or another one of its backup, has exchanged messages.
+  bool has_messages() const {
+    if (ledger_.empty())
+      return false;
+    auto found = core::load_ledger(ledger_);
+    if (!found)
+      throw std::runtime_error{
+        "it was saved by a later release of the library"};
+    return found->messages.has_exchanged() || found->messages.last_cut;
   }
 
   /// The member may need the same files.
@@ -47,7 +60,8 @@ private:
   std::shared_ptr<void> entered_;
   std::unique_ptr<state_machine> machine_;
   std::unique_ptr<state_loader> loader_;
-  uint64_t ledger_left_ = 0;
+  uint64_t ledger_size_ = 0;
+  bytes ledger_;
 };
 
 void group_restorer::end_trial() {
@@ -216,18 +230,20 @@ task<result_of<done>> group_restorer::store(in_backup::part x) {
 }
 
 task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
-  auto call = catalog_.application.run<done>(
+  auto call = catalog_.application.run<bool>(
     [trial = next_.trial, chunk, is_last](const host& at) {
       // A long load must not fail the health check.
       at.running->set_call(std::nullopt);
       trial->add(chunk ? bytes_view{*chunk} : bytes_view{}, is_last);
-      return done{};
+      return is_last && trial->has_messages();
     });
   auto ok = co_await call;
   if (is_last || !ok)
     end_trial();
-  if (ok)
-    co_return ok;
+  if (ok) {
+    next_.has_messages = *ok;
+    co_return done{};
+  }
   next_.head = nullptr;
   co_return failure{
     errc::rejected,
@@ -251,6 +267,15 @@ task<result_of<std::string>> group_restorer::end(end_restore request) {
 task<result_of<done>> group_restorer::publish() {
   if (catalog_.state.at(next_.command.name).id == next_.command.id)
     co_return done{};
+  result_of<done> ok = done{};
+  if (next_.has_messages)
+    ok = co_await routing_.note_senders();
+  if (!ok && ok.error().code == errc::update_pending)
+    co_return failure{errc::rejected,
+                      "the backup has messages between groups. Start all nodes "
+                      "with 0.4.0 or later, and repeat the restore"};
+  if (!ok)
+    co_return ok;
   auto listed = co_await catalog_.commit(next_.command);
   if (!listed)
     co_return listed.error();

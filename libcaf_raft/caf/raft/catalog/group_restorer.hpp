@@ -40,6 +40,8 @@ private:
     /// The number of parts that are on the disk.
     uint64_t stored = 0;
     std::shared_ptr<trial_load> trial{};
+    /// Known after the last part; see `trial_load`.
+    bool has_messages = false;
     /// The answer to records that do not continue it.
     failure problem{errc::rejected, "the restore was interrupted. Repeat it"};
   };

@@ -35,9 +35,8 @@ message_routing::message_routing(catalog_copy& catalog, local_members& members)
 
 // -- routes -------------------------------------------------------------------
 
-/// Afterwards the copy has `has_senders`, unless a node still runs 0.3.0.
 task<result_of<done>> message_routing::note_senders() {
-  if (catalog_.state.has_senders || !catalog_.state.runs_version_3)
+  if (catalog_.state.has_senders)
     co_return done{};
   report_senders command;
   auto noted = co_await catalog_.commit(command);
@@ -54,7 +53,7 @@ task<> message_routing::find(find_receiver request) {
   if (!state.has_senders || !request.route
       || state.at(request.to.name).id != request.route)
     ok = co_await catalog_.catch_up();
-  if (ok)
+  if (ok && state.runs_version_3)
     ok = co_await note_senders();
   receiver_found answer{request.id};
   if (ok)
@@ -101,6 +100,9 @@ task<result_of<done>> message_routing::prepare_restore() {
   auto ok = co_await catalog_.catch_up();
   if (ok && directory_.has_senders)
     ok = co_await note_senders();
+  // No message has a route before all nodes are updated.
+  if (!ok && ok.error().code == errc::update_pending)
+    co_return done{};
   co_return ok;
 }
 

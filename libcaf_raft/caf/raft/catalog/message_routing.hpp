@@ -15,7 +15,10 @@ public:
   /// Returns whether a group has sent messages, or a state machine of this node can.
   bool may_have_senders() const;
 
-  /// Catches up, and tells the catalog if the groups of a backup may have messages.
+  /// Sets `table::has_senders`, and waits until the copy has it.
+  task<result_of<done>> note_senders();
+
+  /// Catches up, and tells the catalog if a state machine of this node has an outbox.
   task<result_of<done>> prepare_restore();
 
   task<result_of<done>> begin(begin_restore request);
@@ -26,7 +29,6 @@ public:
   scheduled_actor* self;
 
 private:
-  task<result_of<done>> note_senders();
   result_of<message_receiver> receiver_for(const find_receiver& request);
   task<result_of<std::vector<std::string>>>
   find_doubts(std::set<std::string> restored, bool is_whole_backup);

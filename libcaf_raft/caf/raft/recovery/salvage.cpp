@@ -65,6 +65,8 @@ public:
           all[y.group].id = y.group;
     for (auto& [name, x] : catalog_.records)
       all[x.id] = in_catalog::saved_group_of(catalog_, x);
+    for (auto& x : unrestored_groups(catalog_))
+      all[x.id] = x;
     new_file file{path};
     writer format;
     for (auto& [id, group] : all)
