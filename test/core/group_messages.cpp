@@ -223,6 +223,18 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
   }
 }
 
+TEST_CASE("an equal cut excuses only two restored groups") {
+  std::map<group_address, summarized_group> all;
+  all["a"] = {{cut_id{7}}, true};
+  all["b"] = {{cut_id{7}}, false};
+  auto& got = all["b"].messages.received[life];
+  got.first = got.taken = {index_t{1}, 1};
+  got.address = hash_of("a");
+  CHECK(messages_in_doubt(all).size() == 1);
+  all["b"].is_restored = true;
+  CHECK(messages_in_doubt(all).empty());
+}
+
 namespace {
 
 /// A sender and a receiver that go back to any earlier states of theirs. Each message has an

@@ -187,8 +187,10 @@ void applier_state::apply(const op::hold& x, operation_call& call) {
   apply(op::open_session{.time_to_live = x.time_to_live, .is_hidden = 1}, call);
   if (call.result.code != errc::none)
     return;
+  // The snapshot of one backup must not pass for that of another.
+  all.last_cut
+    = cut_id{x.cut.value + (all.is_held(life_) ? all.last_cut.value : 0)};
   all.holds[x.cut] = {call.result.entry, life_};
-  all.last_cut = x.cut;
 }
 
 /// To end a hold is always safe, since its backup checks it after the snapshot.

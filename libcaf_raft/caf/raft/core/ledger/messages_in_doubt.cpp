@@ -128,10 +128,12 @@ messages_in_doubt(const std::map<group_address, summarized_group>& groups) {
   for (auto& [stream, known] : streams_among(groups)) {
     auto& from = groups.at(stream.from);
     auto& to = groups.at(stream.to);
-    // Two states from one backup differ only by what earlier restores have reported.
+    // Two states from one backup differ only by what earlier restores have reported. The cut of
+    // a running group proves nothing, since a repeated hold may arrive after its backup has ended.
     auto cut = from.messages.last_cut;
-    if ((from.is_restored || to.is_restored)
-        && (!cut || cut != to.messages.last_cut))
+    auto is_one_backup = from.is_restored && to.is_restored && cut
+                         && cut == to.messages.last_cut;
+    if ((from.is_restored || to.is_restored) && !is_one_backup)
       add_doubts(stream, known, from.is_restored && !cut, result);
   }
   return result;
