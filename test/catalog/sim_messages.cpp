@@ -250,6 +250,13 @@ in_actor::task<> write_later(caf::scheduled_actor* self,
   std::ignore = co_await in_actor::request(*group, x);
 }
 
+in_actor::task<> remove_later(caf::scheduled_actor* self,
+                              in_catalog::handle_of<office_v1> catalog,
+                              in_catalog::remove x) {
+  co_await in_actor::sleep_for(self, 4s);
+  std::ignore = co_await in_actor::request(catalog, x);
+}
+
 constexpr size_t largest_command = 64 << 10;
 
 constexpr server_id node_1{1};
@@ -777,6 +784,35 @@ TEST_CASE_FIXTURE(
   REQUIRE(is_any_held());
   sim.run_for(60s);
   CHECK(!is_any_held());
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a backup names a removed group that it could not hold") {
+  for (auto i = 0; i < 20; ++i)
+    all
+      .ask(node_1,
+           in_catalog::create{"slow" + std::to_string(i), {server_id{4}}})
+      .value();
+  all.ask(node_1, in_catalog::create{"last", {server_id{5}}}).value();
+  deliver({"last", "a"});
+  auto is_held = true;
+  SUBCASE("but leaves it out if it was held") {
+    sim.run_for(1s);
+  }
+  SUBCASE("since it may have sent messages to saved groups") {
+    is_held = false;
+    crash(5);
+    sim.run_for(15s);
+  }
+  sim.network().slow_down(node_1, server_id{4}, 150ms);
+  all.spawn<office_v1>(node_1 + 1,
+                       [](caf::scheduled_actor* self, auto catalog) {
+                         return remove_later(self, catalog, {"last"});
+                       });
+  auto saved = all.save(node_1, backup)->back();
+  REQUIRE(all.ask(node_1, in_catalog::list{"last"})->empty());
+  CHECK(saved.name == (is_held ? "slow19" : "last"));
+  CHECK(saved.problem.empty() == is_held);
 }
 
 TEST_CASE_FIXTURE(offices, "each group of a catalog works where it leads") {

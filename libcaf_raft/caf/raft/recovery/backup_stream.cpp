@@ -138,11 +138,14 @@ private:
         auto has_exchanged = co_await x.second;
         if (!has_exchanged)
           sources.at(x.first).first.problem = text_of(has_exchanged.error());
-        else if (*has_exchanged)
+        if (!has_exchanged || *has_exchanged)
           is_closed = false;
       }
-      if (is_closed)
+      if (is_closed) {
+        for (auto& x : next)
+          at_cut_.insert(x.first);
         co_return done{};
+      }
       auto listed = co_await list_sources();
       if (!listed)
         co_return listed.error();
@@ -168,6 +171,11 @@ private:
     return std::string{to_string(x.code)} + ": " + x.text;
   }
 
+  /// Returns whether a group may have exchanged messages with groups that were saved already.
+  bool has_escaped(group_id id) const {
+    return holds_ && at_cut_.contains(id) && !holds_->has(id);
+  }
+
   /// Fails only if the catalog does, since all further groups would then.
   task<result_of<done>> save_or_name(saved_group group, group_actor from) {
     for (auto attempt = 1; group.problem.empty(); ++attempt) {
@@ -189,7 +197,7 @@ private:
       needs_holds_ = is_removed && has_senders_ && !holds_;
       // A removed group is not missing. But if parts of it were written, a record has to
       // tell the reader that the rest will not come.
-      if (is_removed && !versions_.contains(group.id))
+      if (is_removed && !versions_.contains(group.id) && !has_escaped(group.id))
         co_return done{};
     }
     write({group});
@@ -250,6 +258,8 @@ private:
   bool has_senders_ = false;
   bool needs_holds_ = false;
   std::optional<message_holds> holds_;
+  /// The groups that existed when the last hold had been answered.
+  std::set<group_id> at_cut_;
   time_point last_progress_ = now(self);
 };
 

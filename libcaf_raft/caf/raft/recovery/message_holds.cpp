@@ -52,15 +52,23 @@ in_actor::task<> message_holds::keep_renewing() {
   while (!all_.empty()) {
     co_await in_actor::sleep_for(self, hold_time / 6);
     for (auto& [id, x] : all_)
-      post_operation(x.member, op::renew_session{x.session});
+      renew(id, x);
   }
   is_renewing_ = false;
 }
 
+in_actor::task<> message_holds::renew(group_id id, held x) {
+  auto request = commit_operation(self, x.member, op::renew_session{x.session},
+                                  {}, 1);
+  auto result = co_await request;
+  if (!result && result.error().code == errc::session_ended)
+    all_.erase(id);
+}
+
 in_actor::task<result_of<done>> message_holds::confirm(group_id id) {
   if (!all_.contains(id))
-    co_return failure{errc::overloaded,
-                      "the backup was read too slowly to hold its messages"};
+    co_return failure{errc::overloaded, "it may have taken messages, since the "
+                                        "backup was paused or read too slowly"};
   auto& x = all_.at(id);
   auto request = commit_operation(self, x.member, op::renew_session{x.session});
   auto result = co_await request;

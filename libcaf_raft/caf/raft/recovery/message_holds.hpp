@@ -26,6 +26,11 @@ public:
   /// Fails unless the group was held without a break until now.
   in_actor::task<result_of<done>> confirm(group_id id);
 
+  /// Returns whether the group was held, and its hold is not known to have ended.
+  bool has(group_id id) const {
+    return all_.contains(id);
+  }
+
   void release(group_id id);
 
   void release_all();
@@ -39,6 +44,7 @@ private:
   };
 
   in_actor::task<> keep_renewing();
+  in_actor::task<> renew(group_id id, held x);
 
   cut_id cut_;
   std::map<group_id, held> all_;
