@@ -2,6 +2,7 @@
 
 #include "kvnode/api/etcd/shared_paths.hpp"
 
+#include <caf/raft/admin/health.hpp>
 #include <caf/raft/http/http_counters.hpp>
 
 #include <fmt/format.h>
@@ -50,7 +51,9 @@ void check_vote(call_channel& to, const server_facts&,
   to.ask(ask_status{}, [then](const raft::status* x) {
     if (x == nullptr)
       return then(no_status);
-    then(x->role == raft::role_name::learner ? "this member is a learner" : "");
+    auto learns = x->role == raft::role_name::learner
+                  || raft::admin::awaits_its_vote(*x);
+    then(learns ? "this member is a learner" : "");
   });
 }
 

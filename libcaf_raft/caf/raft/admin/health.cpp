@@ -1,12 +1,14 @@
 #include "caf/raft/admin/health.hpp"
 
 #include "caf/raft/admin/json.hpp"
+#include "caf/raft/core/quorum.hpp"
 #include "caf/raft/http/tokens.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
 
@@ -49,6 +51,9 @@ std::optional<ailment> ailment_of_member(const status& x) {
   if (x.symptoms.commit_waits > timeouts_for_disk * x.symptoms.election_timeout)
     return ailment{"commit_waits",
                    "no majority stores the entries of the leader"};
+  if (awaits_its_vote(x))
+    return ailment{"catching_up",
+                   "this member does not count for the majority yet"};
   return std::nullopt;
 }
 
@@ -73,6 +78,20 @@ json healthy_view(const status& member, std::span<const reporter> reporters) {
 std::string tag_of_cluster(cluster_id x) {
   auto hash = hash_of(raft::to_string(x));
   return fmt::format("{:02x}", fmt::join(hash.begin(), hash.begin() + 4, ""));
+}
+
+bool awaits_its_vote(const status& x) {
+  auto* all = x.members.value.get();
+  auto* own = all != nullptr ? core::find_member(*all, x.id) : nullptr;
+  if (own == nullptr)
+    return false;
+  // A member that replaces others waits for all new members, which may start only after it.
+  if (own->promote)
+    return own->returns || std::ranges::none_of(all->members, &member::leave);
+  auto is_joining = !all->outgoing.empty()
+                    && std::ranges::count(all->outgoing, x.id) == 0;
+  return core::is_voter(*all, x.id)
+         && (is_joining || own->incarnation != x.incarnation);
 }
 
 std::optional<ailment> ailment_of(const status& member,

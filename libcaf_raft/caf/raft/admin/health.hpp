@@ -11,6 +11,9 @@ namespace caf::raft::admin {
 /// Enough to tell clusters apart. The id itself is for those with a token.
 std::string tag_of_cluster(cluster_id x);
 
+/// Returns whether a member is to be a voter, but cannot yet stand in for another voter.
+bool awaits_its_vote(const status& x);
+
 /// Returns why a member should get no requests; `nullopt` if it is healthy.
 std::optional<ailment> ailment_of(const status& member,
                                   std::span<const reporter> more = {});

@@ -492,3 +492,34 @@ TEST_CASE("the ETag of a membership change is the index of the configuration") {
   result.code = errc::outcome_unknown;
   CHECK(answer_to(request, result).status == 504);
 }
+
+TEST_CASE("a member that is to vote is healthy only when its vote counts") {
+  constexpr raft::server_id one{1};
+  constexpr raft::server_id two{2};
+  raft::status own;
+  own.id = two;
+  own.incarnation = raft::incarnation_t{5};
+  own.leader = one;
+  raft::configuration all{{{one, "a:1", raft::incarnation_t{1}},
+                           {two, "b:1", raft::incarnation_t{3}}},
+                          {one, two}};
+  auto is_healthy = [&] {
+    own.members.value = std::make_shared<raft::configuration>(all);
+    return !raft::admin::ailment_of(own);
+  };
+  CHECK_FALSE_MESSAGE(is_healthy(), "its former directory is listed");
+  all.members[1].incarnation = own.incarnation;
+  CHECK(is_healthy());
+  all.outgoing = {one};
+  CHECK_FALSE_MESSAGE(is_healthy(), "it is being promoted");
+  std::swap(all.outgoing, all.voters);
+  CHECK_MESSAGE(is_healthy(), "it is being demoted");
+  all.outgoing.clear();
+  CHECK_MESSAGE(is_healthy(), "it stays a learner");
+  all.members[1].promote = true;
+  CHECK_FALSE(is_healthy());
+  all.members[0].leave = true;
+  CHECK_MESSAGE(is_healthy(), "it may wait for other new members");
+  all.members[1].returns = true;
+  CHECK_FALSE(is_healthy());
+}
