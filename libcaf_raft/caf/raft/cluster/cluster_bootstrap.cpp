@@ -56,11 +56,12 @@ std::string cluster_bootstrap::describe(server_id id) const {
 std::string cluster_bootstrap::objection_to(const introduce& msg) const {
   auto sender = named(msg.from.id, msg.address);
   if (msg.initial_members != initial_members_)
-    return fmt::format(
-      "{} was started with another --cluster list than {}: "
-      "its list is {}, the other is {}; start all members with the same list",
-      sender, describe(self_.id), fmt::join(msg.initial_members, ","),
-      fmt::join(initial_members_, ","));
+    return fmt::format("{} was started with another --cluster list than {}: "
+                       "its list is {}, the other is {}; start all members "
+                       "with the same list, and without --join",
+                       sender, describe(self_.id),
+                       fmt::join(msg.initial_members, ","),
+                       fmt::join(initial_members_, ","));
   if (!is_initial(msg.from.id))
     return fmt::format("{} is not in its own --cluster list, {}; start it with "
                        "another --id, or with --join",
