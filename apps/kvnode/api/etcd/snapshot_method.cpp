@@ -50,7 +50,11 @@ private:
   }
 
   void fail(const raft::failure& reason) override {
-    replies_.fail({grpc_code::unavailable, "no backup: " + reason.text});
+    // etcdctl repeats the call a hundred times after `unavailable`.
+    auto code = reason.code == raft::errc::overloaded
+                  ? grpc_code::unavailable
+                  : grpc_code::failed_precondition;
+    replies_.fail({code, "no backup: " + reason.text});
   }
 
   snapshot_replies replies_;
