@@ -256,6 +256,11 @@ TEST_CASE("a key named backup hides no backup, and a majority is optional") {
   servers.kill(2);
   CHECK(servers.client(1).get("/backup?file").status == 503);
   operator_home home;
+  if (installed("/usr/bin/etcdctl"))
+    CHECK(home.run("(etcdctl snapshot save file --endpoints "
+                   + address_of(servers, 1)
+                   + " || true) 2>&1 | grep FailedPrecondition")
+          == 0);
   home.output("kvctl backup file --consistency local --endpoints "
               + address_of(servers, 1));
   CHECK(loaded_backup{home.path("file")}.read("backup").value == "value");

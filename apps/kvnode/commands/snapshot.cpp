@@ -59,8 +59,10 @@ int print_snapshot_status(const argument_list& args) {
                      {form_t::fields, {"fields"}}}),
        "simple, json, table or fields"}}},
     args);
-  auto saved = load_saved_state(path, {}, false);
-  auto size = std::filesystem::file_size(path);
+  std::error_code named_by_load;
+  auto size = std::filesystem::file_size(path, named_by_load);
+  // Only a copy from etcd's directory may lack the checksum, and it consists of whole pages.
+  auto saved = load_saved_state(path, {}, size % 512 != 0);
   auto revision = saved.store.changes().present().newest.value;
   auto keys = saved.store.state().live().size();
   auto hash = decode_result(saved.store.store().query(encode_request(

@@ -1,7 +1,7 @@
 #include "caf/raft/admin/health.hpp"
 
 #include "caf/raft/admin/json.hpp"
-#include "caf/raft/core/quorum.hpp"
+#include "caf/raft/core/membership.hpp"
 #include "caf/raft/http/tokens.hpp"
 
 #include <fmt/chrono.h>

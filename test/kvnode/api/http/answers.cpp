@@ -3,6 +3,8 @@
 #include "http/support/http_text.hpp"
 #include "kvnode/support/route_text.hpp"
 
+#include <caf/raft/admin/health.hpp>
+
 #include <doctest/doctest.h>
 
 #include <fmt/format.h>
