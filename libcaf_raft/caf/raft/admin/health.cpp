@@ -1,7 +1,6 @@
 #include "caf/raft/admin/health.hpp"
 
 #include "caf/raft/admin/json.hpp"
-#include "caf/raft/core/membership.hpp"
 #include "caf/raft/http/tokens.hpp"
 
 #include <fmt/chrono.h>
@@ -82,15 +81,17 @@ std::string tag_of_cluster(cluster_id x) {
 
 bool awaits_its_vote(const status& x) {
   auto* all = x.members.value.get();
-  auto* own = all != nullptr ? core::find_member(*all, x.id) : nullptr;
-  if (own == nullptr)
+  if (all == nullptr)
+    return false;
+  auto own = std::ranges::find(all->members, x.id, &member::id);
+  if (own == all->members.end())
     return false;
   // A member that replaces others waits for all new members, which may start only after it.
   if (own->promote)
     return own->returns || std::ranges::none_of(all->members, &member::leave);
   auto is_joining = !all->outgoing.empty()
                     && std::ranges::count(all->outgoing, x.id) == 0;
-  return core::is_voter(*all, x.id)
+  return std::ranges::count(all->voters, x.id) > 0
          && (is_joining || own->incarnation != x.incarnation);
 }
 
