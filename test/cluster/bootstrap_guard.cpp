@@ -53,6 +53,29 @@ TEST_CASE(
   CHECK(bootstrap_guard{t0, {}}.may_bootstrap_at() == t0);
 }
 
+TEST_CASE("a process that is paused does not listen") {
+  bootstrap_guard x{t0, wait};
+  auto length = wait;
+  SUBCASE("for unknown members") {
+    CHECK(x.objection(t0).empty());
+  }
+  SUBCASE("for the end of the former cluster") {
+    x.on_etcd(true, t0);
+    length = 4 * wait;
+  }
+  auto run = [&](time_point from, timespan span) {
+    for (auto now = from; now <= from + span;)
+      now = x.on_tick(now);
+  };
+  run(t0, length / 2);
+  CHECK(x.may_bootstrap_at() == t0 + length);
+  run(t0 + 10s, length);
+  CHECK(x.may_bootstrap_at() == t0 + 10s + length);
+  INFO("a pause after the wait changes nothing");
+  x.on_tick(t0 + 60s);
+  CHECK(x.may_bootstrap_at() == t0 + 10s + length);
+}
+
 TEST_CASE("the wait begins when other members can connect") {
   bootstrap_guard x{std::nullopt, wait};
   CHECK_FALSE(x.may_bootstrap_at());

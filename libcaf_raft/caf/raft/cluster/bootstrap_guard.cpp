@@ -13,6 +13,9 @@ namespace {
 /// be late on a busy machine.
 constexpr int waits_for_a_caller = 4;
 
+/// A busy machine often keeps a process waiting for less than this.
+constexpr timespan shortest_pause = std::chrono::milliseconds(300);
+
 constexpr std::string_view of_misunderstanding
   = "somebody connects but cannot say who it is, perhaps a member of a "
     "running cluster that knows this one. Check that all members use "
@@ -148,6 +151,19 @@ void bootstrap_guard::on_former(std::string objection, time_point now) {
 void bootstrap_guard::start_anew(time_point now) {
   if (quiet_since_)
     quiet_since_ = now;
+}
+
+time_point bootstrap_guard::on_tick(time_point now) {
+  if (wait_ == timespan::zero())
+    return time_point::max();
+  auto before = std::exchange(last_tick_, now);
+  if (quiet_since_ && now - before > std::max(wait_ / 4, shortest_pause)) {
+    if (before < *quiet_since_ + wait_)
+      start_anew(now);
+    if (before < former_until_)
+      on_former(of_former_, now);
+  }
+  return now + shortest_pause / 3;
 }
 
 std::optional<time_point> bootstrap_guard::may_bootstrap_at() const {

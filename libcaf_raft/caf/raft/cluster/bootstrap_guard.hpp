@@ -84,6 +84,11 @@ public:
   /// The member of a running cluster at this address has answered our introduction.
   void on_answer(const std::string& address, std::string text);
 
+  /// This process runs. If the call is late, the process was paused and may have missed
+  /// callers, so a wait that had not ended begins again.
+  /// @returns When to call it again.
+  time_point on_tick(time_point now);
+
   /// Returns when the cluster may be bootstrapped; empty while that depends on
   /// others.
   std::optional<time_point> may_bootstrap_at() const;
@@ -131,6 +136,7 @@ private:
   /// The last objection of `on_former`, and when it ends.
   std::string of_former_;
   time_point former_until_{};
+  time_point last_tick_ = quiet_since_.value_or(time_point{});
   bool misunderstands_ = false;
 };
 

@@ -403,6 +403,7 @@ void node_state::bootstrap_when_due() {
     return;
   auto next = next_introduction_;
   if (founding_ && !bootstrapping_) {
+    next = std::min(next, guard_->on_tick(now(self_)));
     auto free_at = bootstrap_->has_tried_all() ? guard_->may_bootstrap_at()
                                                : std::nullopt;
     auto step = founding_->next(now(self_), free_at, rng_());
