@@ -300,7 +300,8 @@ int serve_clients(const process_parts& process, raft::node& node,
   for (auto& x : jobs)
     reports.reporters.push_back(x.reports);
   etcd::add_etcd_metrics(reports, member.facts);
-  add_routes(http_cfg.routes, member.facts, std::move(reports), opts.ckite);
+  member.facts->reporters = reports.reporters;
+  add_routes(http_cfg.routes, member.facts, reports, opts.ckite);
   etcd::add_probes(http_cfg.routes, member.facts);
   add_monitoring_routes(http_cfg.routes, opts);
   http_server http{sys, group_target{group}, http_cfg, *sockets};

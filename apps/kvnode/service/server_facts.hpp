@@ -16,6 +16,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 namespace kvnode {
@@ -57,6 +58,8 @@ struct server_facts final : user_source {
   std::shared_ptr<kv_content> content{};
   /// Returns the body of the answer to `POST /support`; null: there is none.
   std::function<std::string()> support{};
+  /// Those of `/health`. They outlive the HTTP server.
+  std::span<const reporter> reporters{};
   /// The open calls of gRPC's Health/Watch.
   mutable std::atomic<size_t> health_watches = 0;
   std::shared_ptr<watch_counts> watches = std::make_shared<watch_counts>();

@@ -38,7 +38,7 @@ private:
   }
 
   bool is_healthy(const raft::status& member) const {
-    auto verdict = ailment_of(member);
+    auto verdict = ailment_of(member, start_.facts.reporters);
     start_.facts.check_health(verdict);
     return !verdict;
   }

@@ -5,6 +5,7 @@
 #include "kvnode/text.hpp"
 #include "kvnode/urls.hpp"
 
+#include <caf/raft/admin/health.hpp>
 #include <caf/raft/admin/member_changes.hpp>
 #include <caf/raft/http/audit.hpp>
 
@@ -259,6 +260,9 @@ void serve_status(rpc& call, pb::Empty&) {
       response.add_errors(error_of(raft::errc::no_leader).text);
     if (!status.trouble.empty())
       response.add_errors(on_one_line(status.trouble));
+    else if (auto x = ailment_of(status, facts.reporters);
+             x && x->code == "trouble")
+      response.add_errors(on_one_line(x->text));
     for (auto alarm : alarms_of(facts))
       response.add_errors("memberID:" + raft::to_string(status.id) + " alarm:"
                           + pb::AlarmMember::AlarmType_Name(alarm) + " ");

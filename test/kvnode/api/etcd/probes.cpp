@@ -78,6 +78,17 @@ TEST_CASE_FIXTURE(probe_fixture,
   CHECK(channel->end == grpc_code::ok);
 }
 
+TEST_CASE_FIXTURE(probe_fixture, "gRPC's health asks all reporters") {
+  reporter of_disk{.health = [](auto&, auto& verdict) {
+    verdict = ailment{"trouble", "the disk is full"};
+  }};
+  facts->reporters = {&of_disk, 1};
+  open("/grpc.health.v1.Health/Check");
+  deliver(pb::Empty{});
+  channel->settle();
+  CHECK(channel->sent == std::vector<std::string>{"\x08\x02"});
+}
+
 TEST_CASE_FIXTURE(probe_fixture,
                   "a member that has diverged has the alarm CORRUPT") {
   store_fixture own;
