@@ -4,6 +4,7 @@
 // nothing that the library has counted.
 
 #include "caf/raft/all.hpp"
+#include "caf/raft/catalog/catalog_messages.hpp"
 #include "caf/raft/testing/message_trial.hpp"
 
 #include "fixtures/scratch_directory.hpp"
@@ -255,6 +256,13 @@ in_actor::task<> remove_later(caf::scheduled_actor* self,
                               in_catalog::remove x) {
   co_await in_actor::sleep_for(self, 4s);
   std::ignore = co_await in_actor::request(catalog, x);
+}
+
+in_actor::task<> resume(caf::scheduled_actor*, in_catalog::node_handle catalog,
+                        std::string& report) {
+  in_catalog::end_restore all;
+  auto answer = co_await in_actor::request(catalog, all);
+  report = *answer;
 }
 
 constexpr size_t largest_command = 64 << 10;
@@ -518,6 +526,15 @@ TEST_CASE_FIXTURE(offices, "the restore of one group names what is in doubt") {
        {R"("a" to "b" after number 2 )", "up to number 5 ", "are lost",
         R"("b" to "c" after number 1 )", "up to number 3 ", "no longer knows"})
     CHECK(contains(text, part));
+  INFO("which any node can tell again");
+  std::string again;
+  all.spawn<office_v1>(node_1 + 1, [&](caf::scheduled_actor* self,
+                                       auto catalog) {
+    return resume(self, caf::actor_cast<in_catalog::node_handle>(catalog),
+                  again);
+  });
+  sim.run_for(5s);
+  CHECK(again.ends_with(text));
   INFO("and later messages arrive in both directions");
   deliver({"a", "b"});
   deliver({"b", "c"});

@@ -142,11 +142,8 @@ std::string printable_lines(const json& text) {
 action prepare_resume(const arguments& args) {
   return catalog_change(
     args.is_set("--without-missing") ? "resume?without-missing" : "resume",
-    effect_t::each, [](const json& x) {
-      return printable_lines(x.at("in_doubt"))
-             + "Done. Each restore also writes its doubts to the log of its "
-               "node.";
-    });
+    effect_t::each,
+    [](const json& x) { return printable_lines(x.at("in_doubt")) + "Done."; });
 }
 
 action prepare_recover_group(const arguments& args) {

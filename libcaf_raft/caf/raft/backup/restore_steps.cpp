@@ -96,8 +96,8 @@ result_of<restore_report> restore_groups(const std::string& path,
   if (result && !doubts)
     return failure{doubts.error().code,
                    doubts.error().text
-                     + ". The groups are restored. Run kvctl catalog resume; "
-                       "the log of the node names any messages in doubt"};
+                     + ". The groups are restored. Run kvctl catalog resume, "
+                       "which names any messages in doubt"};
   if (result)
     result->in_doubt = *doubts;
   else if (doubts && !doubts->empty())

@@ -22,6 +22,13 @@ bool has_other_partners(const core::message_summary& x,
             });
 }
 
+std::string earlier_doubts(const table& state) {
+  std::string result;
+  for (auto& x : state.doubts)
+    result += "An earlier restore or recovery has reported:\n" + x;
+  return result;
+}
+
 } // namespace
 
 message_routing::message_routing(catalog_copy& catalog, local_members& members)
@@ -133,19 +140,16 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
     if (id && id != x.former && !x.is_missing)
       restored.insert(name);
   }
-  if (wanted.empty() || (request.has_failed && !restored.empty()))
+  if (request.has_failed && !restored.empty())
     co_return std::string{};
-  result_of<std::vector<std::string>> doubts = std::vector<std::string>{};
+  result_of<std::string> doubts = std::string{};
   if (!restored.empty())
-    doubts = co_await find_doubts(restored, request.only.empty());
+    doubts = co_await record_doubts(restored, request.only.empty());
+  else if (request.names.empty() && !request.has_failed)
+    doubts = earlier_doubts(state);
   if (!doubts)
-    co_return doubts.error();
-  std::string result;
-  // Before the commit, after which nobody could find them again.
-  for (auto& x : *doubts) {
-    catalog_.node.actors.say.warning(x);
-    result += x + "\n";
-  }
+    co_return doubts;
+  auto result = *doubts;
   request.names.clear();
   for (auto next = wanted.begin(); next != wanted.end();) {
     auto first = next;
@@ -161,6 +165,32 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
         "Group {:?} is in the backup, but does not exist. "
         "Messages to it wait, and backups are incomplete; see kvctl catalog.\n",
         name);
+  co_return result;
+}
+
+/// Once the messages go on, nobody could find the doubts again.
+task<result_of<std::string>>
+message_routing::record_doubts(std::set<std::string> restored,
+                               bool is_whole_backup) {
+  constexpr size_t max_report_bytes = 32 << 10;
+  auto doubts = co_await find_doubts(restored, is_whole_backup);
+  if (!doubts)
+    co_return doubts.error();
+  std::string result;
+  for (auto& x : *doubts) {
+    catalog_.node.actors.say.warning(x);
+    result += x + "\n";
+  }
+  if (result.empty())
+    co_return result;
+  report_doubts report{
+    result.substr(0, result.rfind('\n', max_report_bytes) + 1)};
+  if (report.text != result)
+    report.text += fmt::format("The rest is in the log of node {}.\n",
+                               catalog_.me().value);
+  auto recorded = co_await catalog_.commit(report);
+  if (!recorded)
+    co_return recorded.error();
   co_return result;
 }
 

@@ -30,6 +30,8 @@ public:
 
 private:
   result_of<message_receiver> receiver_for(const find_receiver& request);
+  task<result_of<std::string>> record_doubts(std::set<std::string> restored,
+                                             bool is_whole_backup);
   task<result_of<std::vector<std::string>>>
   find_doubts(std::set<std::string> restored, bool is_whole_backup);
 

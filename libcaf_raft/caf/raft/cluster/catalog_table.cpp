@@ -239,6 +239,16 @@ verdict table::apply(index_t index, const forget_replaced& x) {
   return {};
 }
 
+verdict table::apply(index_t index, const report_doubts& x) {
+  constexpr size_t max_reports = 8;
+  last = index;
+  std::erase(doubts, x.text);
+  if (doubts.size() == max_reports)
+    doubts.erase(doubts.begin());
+  doubts.push_back(x.text);
+  return {};
+}
+
 bool table::has_begun_restore(const std::string& name) const {
   return restoring.contains(name) && !restoring.at(name).is_missing;
 }

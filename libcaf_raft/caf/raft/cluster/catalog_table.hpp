@@ -62,6 +62,11 @@ struct report_backup {
 /// From a node, before it looks up the receiver of the first message between groups.
 struct report_senders {};
 
+/// From a node, before it ends a restore: the messages that are in doubt, for people.
+struct report_doubts {
+  std::string text;
+};
+
 /// From a node: no later restore has to wait for the end of these replaced groups.
 struct forget_replaced {
   std::set<group_id> groups{};
@@ -85,12 +90,13 @@ struct has_replaced {
 
 /// The state machine. It also serves as the copy of the older versions, whose rules it
 /// follows until `upgrade`.
-struct table : in_machine::next_version<
-                 table_v2,
-                 raft::list<update_directories, report_disk, avoid_nodes,
-                            report_stalled, begin_restore, end_restore,
-                            report_backup, report_senders, forget_replaced>,
-                 raft::list<has_replaced>> {
+struct table
+  : in_machine::next_version<
+      table_v2,
+      raft::list<update_directories, report_disk, avoid_nodes, report_stalled,
+                 begin_restore, end_restore, report_backup, report_senders,
+                 forget_replaced, report_doubts>,
+      raft::list<has_replaced>> {
   using table_v2::upgrade;
   void upgrade(const entry_info& entry, table_v2& old);
 
@@ -109,6 +115,7 @@ struct table : in_machine::next_version<
   verdict apply(index_t index, const report_backup& x);
   verdict apply(index_t index, report_senders);
   verdict apply(index_t index, const forget_replaced& x);
+  verdict apply(index_t index, const report_doubts& x);
 
   using table_v2::query;
   overview query(get_overview) const;
@@ -148,6 +155,8 @@ struct table : in_machine::next_version<
   /// The groups that restores and recoveries have replaced, and that may still run on nodes
   /// that are cut off.
   std::map<group_id, record> replaced;
+  /// The last few `report_doubts`, the oldest first. Their clients may not have got them.
+  std::vector<std::string> doubts;
 
   /// Begins like the older versions, since all answer `whole_table`.
   template <class Archive>
@@ -156,7 +165,7 @@ struct table : in_machine::next_version<
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
        x.disk_problems, x.avoided, x.stalled, x.restoring, x.has_restored,
        x.has_removed, x.backup_version, x.first_with_name, x.has_senders,
-       x.replaced);
+       x.replaced, x.doubts);
   }
 
 private:
