@@ -20,7 +20,8 @@ plan not_allowed(std::string_view allow, std::string_view message) {
 plan refuse_page() {
   return error_answer(403, "forbidden",
                       "pages of other origins cannot change anything here, "
-                      "unless the member allows their origin (--allow-origin)");
+                      "unless the member allows their origin (--allow-origin, "
+                      "or allowed_origins in an application)");
 }
 
 /// Answers OPTIONS, which HAProxy uses as its default health check.

@@ -47,6 +47,10 @@ result_of<tls_texts> read_texts(const tls_files& files, tls_purpose purpose) {
   auto has_own = purpose != tls_purpose::to_servers
                  || !files.certificate.empty() || !files.key.empty();
   return or_unusable([&] {
+    if (files.certificate.empty() != files.key.empty())
+      throw std::runtime_error{fmt::format(
+        "{}{} is given alone, but a certificate and its key belong together",
+        files.certificate, files.key)};
     return tls_texts{has_own ? *read_file(files.certificate) : "",
                      has_own ? *read_file(files.key) : "",
                      files.authority.empty() ? "" : *read_file(files.authority),
