@@ -189,6 +189,7 @@ TEST_CASE("messages are in doubt if only one of their groups has them") {
        {row{{at(1), at(5), at(2)}, {at(1), at(2)}, ""},
         row{{at(1), at(5), at(2)}, {at(1), at(5)}, ""},
         row{{at(1), at(5), at(2)}, {at(1), at(6)}, "no longer knows"},
+        row{{}, {at(1), at(8), {}, at(7)}, "may have arrived"},
         row{{}, {at(4), at(6)}, "after number 3 (entry 3) up to number 6 "},
         row{{at(1), at(5), at(4)}, {at(1), at(3)}, "are lost"},
         row{{at(2), at(5), at(4)},

@@ -51,7 +51,7 @@ void add_doubts(const message_stream& stream, const both_sides& known,
   auto& got = known.of_receiver;
   auto first = sent.first.entry ? sent.first : got.first;
   auto add = [&](channel_position after, channel_position last,
-                 const char* fate) {
+                 const std::string& fate) {
     if (after >= last)
       return;
     // Lower numbers belong to earlier lives.
@@ -65,10 +65,19 @@ void add_doubts(const message_stream& stream, const both_sides& known,
   add(got.taken, sent.acknowledged,
       "are lost, except for any that came back as undelivered: the receiver "
       "no longer has them");
-  add(sent.acknowledged, std::min(got.taken, sent.returned),
-      "have arrived, but the sender has got them back as undelivered");
-  add(sent.sent, got.taken,
-      "have arrived, but the sender no longer knows that it has sent them");
+  auto add_arrived = [&](channel_position after, channel_position last,
+                         const std::string& but) {
+    auto has_gap = got.without_gap_from > std::max(first, after)
+                   && got.without_gap_from.number != after.number + 1;
+    add(after, last,
+        (has_gap ? "may have arrived (the receiver has missed some), but "
+                 : "have arrived, but ")
+          + but);
+  };
+  add_arrived(sent.acknowledged, std::min(got.taken, sent.returned),
+              "the sender has got them back as undelivered");
+  add_arrived(sent.sent, got.taken,
+              "the sender no longer knows that it has sent them");
   // The restore that has left this gap may have been undone since.
   if (got.without_gap_from > first)
     add({}, std::min(sent.acknowledged, just_before(got.without_gap_from)),
