@@ -451,6 +451,18 @@ TEST_CASE_FIXTURE(offices, "a receiver that is down fills only its backlog") {
   CHECK(!contains(findings(), "backlog"));
 }
 
+TEST_CASE_FIXTURE(offices, "a silent receiver is named before any timeout") {
+  deliver({"a", "c"});
+  sim.pause(server_id{5});
+  send({"a", "c"});
+  sim.run_for(3500ms);
+  auto id = all.ask(node_1, in_catalog::list{"a"})->front().id;
+  sim.crash(server_id{5}, crash_kind::power);
+  CHECK(std::ranges::any_of(all.statuses().at(id), [](auto& x) {
+    return !x.symptoms.stalled_receivers.empty();
+  }));
+}
+
 TEST_CASE_FIXTURE(offices, "a message that an operator skips is refused") {
   send({"a", "b", 1, false, "poison"});
   send({"a", "b"});

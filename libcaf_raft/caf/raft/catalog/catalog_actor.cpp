@@ -210,6 +210,7 @@ private:
     auto is_removed = node.enter() != nullptr;
     if (is_removed)
       co_await members_.stop_all();
+    node.actors.directory->set_catalog({});
     node.running->set_overview(nullptr);
     self->quit();
   }

@@ -18,7 +18,7 @@ constexpr uint64_t ids_per_trip = core::channels::max_batch;
 constexpr timespan first_retry_pause = std::chrono::milliseconds(20);
 constexpr timespan longest_retry_pause = std::chrono::seconds(1);
 
-/// Messages count as stalled when their trips have failed for this many election timeouts.
+/// Messages count as stalled when no trip has succeeded for this many election timeouts.
 constexpr int timeouts_until_stalled = 3;
 
 /// Each step answers within the timeout, unless its actor ends at that moment.
@@ -147,6 +147,7 @@ void courier::end(trip& x) {
 }
 
 void courier::turn_ends() {
+  note_late_trips();
   while (!trips_.empty() && trips_.begin()->second.deadline <= now_)
     fail(trips_.begin()->second, "there was no answer");
   while (!paused_.empty() && paused_.begin()->first <= now_)
@@ -159,8 +160,9 @@ void courier::turn_ends() {
 
 time_point courier::next_deadline() const {
   constexpr auto never = time_point::max();
-  return std::min(trips_.empty() ? never : trips_.begin()->second.deadline,
-                  paused_.empty() ? never : paused_.begin()->first);
+  return std::min({next_late_trip(),
+                   trips_.empty() ? never : trips_.begin()->second.deadline,
+                   paused_.empty() ? never : paused_.begin()->first});
 }
 
 void courier::on(outcome_batch& msg) {
@@ -193,7 +195,7 @@ void courier::look_up(trip& x) {
   else if (batch.to.id && !env_.catalog)
     found(x, env_.directory->find(batch.to.id));
   else
-    fail(x, "this node runs no catalog");
+    fail(x, "this node runs no catalog, or was retired from it");
 }
 
 void courier::on(const receiver_found& msg) {
@@ -347,6 +349,25 @@ courier::trouble& courier::trouble_of(const trip& x) {
   auto begun = x.deadline - time_for_trip(env_.cfg);
   return troubles_.try_emplace(x.batch.channel, trouble{{}, begun})
     .first->second;
+}
+
+time_point courier::next_late_trip() const {
+  auto i = trips_.upper_bound(last_late_);
+  if (i == trips_.end())
+    return time_point::max();
+  return i->second.deadline - time_for_trip(env_.cfg)
+         + timeouts_until_stalled * env_.cfg.election_timeout;
+}
+
+void courier::note_late_trips() {
+  while (next_late_trip() <= now_) {
+    auto& x = trips_.upper_bound(last_late_)->second;
+    last_late_ = x.id;
+    if (auto& report = trouble_of(x).report; report.problem.empty())
+      report = {
+        to_string(x.batch.to), x.batch.backlog, {}, "there is no answer yet"};
+    note_stalled(x.batch.channel, true);
+  }
 }
 
 void courier::note_stalled(channel_id id, bool is_stalled) {

@@ -50,7 +50,7 @@ private:
     std::string problem{};
   };
 
-  /// A channel whose last trip has failed.
+  /// A channel whose last trip has failed, or takes long.
   struct trouble {
     in_machine::stalled_messages report;
     time_point since;
@@ -81,6 +81,8 @@ private:
   void fail(trip& x, std::string problem);
   void end(trip& x);
   trouble& trouble_of(const trip& x);
+  time_point next_late_trip() const;
+  void note_late_trips();
   void note_stalled(channel_id id, bool is_stalled);
 
   server_actor server() const {
@@ -97,6 +99,8 @@ private:
                    env_.group};
   /// In the order of their deadlines, too.
   std::map<request_id, trip> trips_;
+  /// The open trips up to this one count as stalled.
+  request_id last_late_;
   std::map<channel_id, known_receiver> receivers_;
   std::map<channel_id, trouble> troubles_;
   /// Those whose trouble has lasted long enough to tell an operator.
