@@ -654,3 +654,35 @@ TEST_CASE_FIXTURE(placed, "a learner that has not halted prevents a skip") {
   break_members("hhh");
   CHECK(state.apply(++last, request).code == errc::none);
 }
+
+TEST_CASE("an emptied node awaits its vote in the groups that can heal") {
+  placed x;
+  x.create("123");
+  auto waits = [&](uint64_t node, uint64_t directory) {
+    return awaits_readmission(x.state, x.state.at("0"),
+                              {server_id{node}, incarnation_t{directory}});
+  };
+  CHECK_FALSE(waits(3, 1));
+  CHECK_FALSE(waits(4, 3));
+  CHECK(waits(3, 3));
+  auto& all = x.state.records.at("0").members;
+  auto& own = all.members.back();
+  own.incarnation = incarnation_t{3};
+  own.promote = own.returns = true;
+  all.voters.pop_back();
+  CHECK(waits(3, 3));
+  own.promote = own.returns = false;
+  all.outgoing = all.voters;
+  all.voters.push_back(own.id);
+  CHECK(waits(3, 3));
+  SUBCASE("until the change has ended") {
+    all.outgoing.clear();
+  }
+  SUBCASE("unless the group has no majority") {
+    x.break_members("d--");
+  }
+  SUBCASE("or its member cannot start") {
+    x.break_members("--s");
+  }
+  CHECK_FALSE(waits(3, 3));
+}

@@ -200,6 +200,11 @@ private:
     if (state.is_upgraded)
       placement_.run();
     co_await members_.await_starts(until::started);
+    auto waits = [this](auto& x) {
+      return awaits_readmission(state, x.second, node.actors.me);
+    };
+    while (std::ranges::any_of(state.records, waits))
+      co_await in_actor::sleep_for(self, node.cfg.catalog.election_timeout / 2);
     node.running->set_starting(false);
   }
 

@@ -58,6 +58,23 @@ group_health judge_group(const table& state, const record& group) {
   return result;
 }
 
+bool awaits_readmission(const table& state, const record& group,
+                        const member_identity& node) {
+  auto& all = group.members;
+  auto* own = core::find_member(all, node.id);
+  auto details = state.details_of(group.name, node.id);
+  if (own == nullptr
+      || (!details.machine.problem.empty() && !may_be_slow(details.machine)))
+    return false;
+  auto is_joining = core::is_joint(all)
+                    && std::ranges::count(all.outgoing, node.id) == 0;
+  // The table may not know the new directory yet.
+  auto is_lost = !core::names(all, identity_in_group(node, details.joined));
+  auto waits = core::is_voter(all, node.id) ? is_joining || is_lost
+                                            : own->returns;
+  return waits && judge_group(state, group).can_heal();
+}
+
 std::string describe_member(const table& state, const record& group,
                             server_id node, member_state x) {
   switch (x) {
