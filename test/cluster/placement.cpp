@@ -686,3 +686,24 @@ TEST_CASE("an emptied node awaits its vote in the groups that can heal") {
   }
   CHECK_FALSE(waits(3, 3));
 }
+
+TEST_CASE("groups that have left a full disk do not come back at once") {
+  placed x{"----"};
+  constexpr server_id full{4};
+  x.create("123");
+  x.create("123");
+  x.state.directories[full] = incarnation_t{1};
+  x.state.disk_problems[full] = "it is full";
+  x.state.avoided[x.state.at("0").id][full] = {"it is full"};
+  auto needs_it = false;
+  SUBCASE("for the balance") {
+    CHECK(x.next() == "");
+  }
+  SUBCASE("unless they lack a copy") {
+    needs_it = true;
+    x.set_health("3", node_health::lost);
+  }
+  x.state.apply(++x.last, in_catalog::report_disk{full, incarnation_t{1}, ""});
+  CHECK(x.state.avoided.empty() == needs_it);
+  CHECK(x.next().empty() != needs_it);
+}

@@ -162,7 +162,7 @@ verdict table::apply(index_t index, const report_disk& x) {
   if (!x.problem.empty())
     disk_problems[x.node] = x.problem;
   else if (disk_problems.erase(x.node) > 0)
-    stop_avoiding(x.node);
+    stop_avoiding_where_needed(x.node);
   return {};
 }
 
@@ -189,6 +189,18 @@ verdict table::apply(index_t index, const avoid_nodes& x) {
 void table::stop_avoiding(server_id node) {
   for (auto& [id, x] : avoided)
     x.erase(node);
+  std::erase_if(avoided, [](auto& x) { return x.second.empty(); });
+}
+
+/// The disk may have room only because groups have left it. They must not come back at once.
+void table::stop_avoiding_where_needed(server_id node) {
+  for (auto& [name, x] : records) {
+    if (!avoids(x.id, node))
+      continue;
+    auto health = judge_group(*this, x);
+    if (health.copies < health.wanted && details_of(name).wanted.empty())
+      avoided.at(x.id).erase(node);
+  }
   std::erase_if(avoided, [](auto& x) { return x.second.empty(); });
 }
 

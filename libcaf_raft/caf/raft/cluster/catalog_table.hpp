@@ -173,6 +173,7 @@ private:
   void forget(group_id group);
   void keep_size(const record& group, uint64_t copies);
   void stop_avoiding(server_id node);
+  void stop_avoiding_where_needed(server_id node);
 };
 
 } // namespace caf::raft::in_catalog
