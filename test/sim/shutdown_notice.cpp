@@ -192,3 +192,22 @@ TEST_CASE("a leader that stops does not wait for a paused member") {
     CHECK(sim.now() - start <= 3 * timeout + 300ms);
   }
 }
+
+TEST_CASE("members that stop together do not pass the leadership around") {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    sim_cluster sim{seeded(seed)};
+    auto leader = led(sim);
+    auto others = sim.ids();
+    std::erase(others, leader);
+    // It acknowledges no notice, so the others wait.
+    sim.pause(others[0]);
+    sim.run_for(1500ms);
+    auto first = false;
+    auto second = false;
+    stop_process(sim, leader, first);
+    stop_process(sim, others[1], second);
+    REQUIRE(sim.run_until([&] { return first && second; }, 30s));
+    CHECK(sim.disk(leader).find(one)->state.term < term_t{20});
+  }
+}

@@ -12,6 +12,10 @@ void member_shutdown::add_listener(const stop_listener& who, time_point limit) {
 void member_shutdown::transfer_leadership() {
   unacknowledged_.reset();
   notice_limit_ = time_point::max();
+  // Members that all stop would pass the leadership around until their time is up.
+  constexpr int max_transfers = 3;
+  if (++transfers_ > max_transfers)
+    return transfer_failed();
   roles_.tell(
     request_transfer{env_.me, roles_.term(), request_id{}, server_id{}});
 }

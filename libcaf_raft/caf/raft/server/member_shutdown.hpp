@@ -77,6 +77,7 @@ private:
   /// The same for the wait for acknowledgements; void if it leads again.
   time_point notice_limit_ = time_point::max();
   std::vector<stop_listener> listeners_;
+  int transfers_ = 0;
   bool has_no_successor_ = false;
   /// Set once the notice is sent.
   std::optional<std::set<server_id>> unacknowledged_;
