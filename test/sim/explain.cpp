@@ -76,6 +76,13 @@ TEST_CASE("the last member names those that are missing for a majority") {
       others.push_back(id);
     }
   CHECK(sim.await(last, "no_majority") == others);
+  INFO("also if they come back with empty directories");
+  for (auto id : others) {
+    sim.wipe(id);
+    sim.start(id);
+  }
+  sim.run_for(10s);
+  CHECK(sim.await(last, "no_majority") == others);
 }
 
 TEST_CASE("a member whose log is too short learns why it gets no vote") {

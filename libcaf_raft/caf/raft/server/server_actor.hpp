@@ -211,6 +211,7 @@ private:
 
   void ask_for_report(question x);
   void report(ticket id, const status& value);
+  std::string why_unusable(server_id id) const;
   void report_without_role();
   void report_end();
   void read_page(const page_question& asked, const status& bounds);
@@ -329,6 +330,8 @@ private:
   /// incarnation; empty until there is one.
   std::optional<index_t> admitted_at_;
   std::map<server_id, moved_member> moved_;
+  /// The connected members that have no cluster, with their directories.
+  std::map<server_id, incarnation_t> unformed_;
   /// The index of the configuration that has removed this member.
   std::optional<index_t> removed_at_;
 };

@@ -24,11 +24,20 @@ void server_state::on(const get_status& msg) {
   post(self_, env_.node, report_connections{msg, me});
 }
 
+/// Returns why a connection to this member does not help; empty if it does.
+std::string server_state::why_unusable(server_id id) const {
+  // A leader would readmit it.
+  if (auto i = unformed_.find(id); i != unformed_.end() && !roles_.leader().id()
+                                   && newest_ && core::is_voter(*newest_, id)
+                                   && !core::names(*newest_, {id, i->second}))
+    return "it has an empty directory";
+  return versions_.conflict_with(id);
+}
+
 void server_state::on(connections_reported& msg) {
   at_node_.erase(at_node_.begin());
   for (auto& x : msg.connections)
-    if (auto text = versions_.conflict_with(x.id);
-        x.connected && !text.empty()) {
+    if (auto text = why_unusable(x.id); x.connected && !text.empty()) {
       x.connected = false;
       x.problem = text;
     }
