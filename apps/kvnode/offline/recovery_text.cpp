@@ -63,8 +63,12 @@ std::string describe_survivor(const examination& x, size_t position) {
     result += fmt::format("    {}\n", on_one_line(text));
   if (position != x.found.groups.front().best
       && has_other_entries(x, group.last))
-    result += "    its last entries are of an older term and are not kept; "
-              "`kvnode log dump` shows them\n";
+    result
+      += fmt::format("    its last entries {} and are not kept; `kvnode log "
+                     "dump` shows them\n",
+                     group.last.term < x.found.groups.front().kept.last.term
+                       ? "are of an older term"
+                       : "lack the state before them,");
   return result;
 }
 
