@@ -51,6 +51,8 @@ void check_vote(call_channel& to, const server_facts&,
   to.ask(ask_status{}, [then](const raft::status* x) {
     if (x == nullptr)
       return then(no_status);
+    if (!x->waiting_for.empty())
+      return then("this member has not joined, or not caught up");
     auto learns = x->role == raft::role_name::learner
                   || raft::admin::awaits_its_vote(*x);
     then(learns ? "this member is a learner" : "");

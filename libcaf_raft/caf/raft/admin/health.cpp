@@ -86,13 +86,13 @@ bool awaits_its_vote(const status& x) {
   auto own = std::ranges::find(all->members, x.id, &member::id);
   if (own == all->members.end())
     return false;
-  // A member that replaces others waits for all new members, which may start only after it.
-  if (own->promote)
-    return own->returns || std::ranges::none_of(all->members, &member::leave);
+  // A learner with `leave` is a voter that has lost its directory during a replacement.
+  if (std::ranges::count(all->voters, x.id) == 0)
+    return own->promote
+           || (own->leave && std::ranges::count(all->outgoing, x.id) == 0);
   auto is_joining = !all->outgoing.empty()
                     && std::ranges::count(all->outgoing, x.id) == 0;
-  return std::ranges::count(all->voters, x.id) > 0
-         && (is_joining || own->incarnation != x.incarnation);
+  return is_joining || own->incarnation != x.incarnation;
 }
 
 std::optional<ailment> ailment_of(const status& member,

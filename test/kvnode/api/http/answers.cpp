@@ -521,7 +521,7 @@ TEST_CASE("a member that is to vote is healthy only when its vote counts") {
   all.members[1].promote = true;
   CHECK_FALSE(is_healthy());
   all.members[0].leave = true;
-  CHECK_MESSAGE(is_healthy(), "it may wait for other new members");
-  all.members[1].returns = true;
-  CHECK_FALSE(is_healthy());
+  CHECK_FALSE_MESSAGE(is_healthy(), "it waits for other new members");
+  std::swap(all.members[1].promote, all.members[1].leave);
+  CHECK_FALSE_MESSAGE(is_healthy(), "it has lost its vote before it leaves");
 }
