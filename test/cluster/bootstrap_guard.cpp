@@ -69,6 +69,8 @@ TEST_CASE("a process that is paused does not listen") {
   };
   run(t0, length / 2);
   CHECK(x.may_bootstrap_at() == t0 + length);
+  x.on_tick(t0 + length / 2 + 400ms);
+  CHECK(x.may_bootstrap_at() == t0 + length + 400ms);
   run(t0 + 10s, length);
   CHECK(x.may_bootstrap_at() == t0 + 10s + length);
   INFO("a pause after the wait changes nothing");

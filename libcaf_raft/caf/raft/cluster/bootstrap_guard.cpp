@@ -157,11 +157,15 @@ time_point bootstrap_guard::on_tick(time_point now) {
   if (wait_ == timespan::zero())
     return time_point::max();
   auto before = std::exchange(last_tick_, now);
-  if (quiet_since_ && now - before > std::max(wait_ / 4, shortest_pause)) {
+  if (auto pause = now - before;
+      quiet_since_ && pause > std::max(wait_ / 4, shortest_pause)) {
+    // After a long pause, callers may have given up their attempts.
+    auto is_short = pause < wait_;
     if (before < *quiet_since_ + wait_)
-      start_anew(now);
+      quiet_since_ = is_short ? std::min(now, *quiet_since_ + pause) : now;
     if (before < former_until_)
-      on_former(of_former_, now);
+      former_until_ = is_short ? former_until_ + pause
+                               : now + waits_for_a_caller * wait_;
   }
   return now + shortest_pause / 3;
 }

@@ -85,7 +85,7 @@ public:
   void on_answer(const std::string& address, std::string text);
 
   /// This process runs. If the call is late, the process was paused and may have missed
-  /// callers, so a wait that had not ended begins again.
+  /// callers. A short pause does not count for a wait, and a long one begins that wait again.
   /// @returns When to call it again.
   time_point on_tick(time_point now);
 
