@@ -833,7 +833,12 @@ TEST_CASE_FIXTURE(offices,
     crash(5);
     sim.run_for(15s);
   }
-  sim.network().slow_down(node_1, server_id{4}, 150ms);
+  auto delay = 150ms;
+  SUBCASE("or whose hold may have expired") {
+    is_held = false;
+    delay = 500ms;
+  }
+  sim.network().slow_down(node_1, server_id{4}, delay);
   all.spawn<office_v1>(node_1 + 1,
                        [](caf::scheduled_actor* self, auto catalog) {
                          return remove_later(self, catalog, {"last"});

@@ -61,6 +61,8 @@ private:
 
   task<> run() {
     auto result = co_await save_all();
+    if (holds_)
+      holds_->release_all();
     std::lock_guard guard{to_->mutex};
     if (result)
       to_->unread += file_.finish();
@@ -173,7 +175,7 @@ private:
 
   /// Returns whether a group may have exchanged messages with groups that were saved already.
   bool has_escaped(group_id id) const {
-    return holds_ && at_cut_.contains(id) && !holds_->has(id);
+    return holds_ && at_cut_.contains(id) && !holds_->is_fresh(id);
   }
 
   /// Fails only if the catalog does, since all further groups would then.

@@ -26,10 +26,9 @@ public:
   /// Fails unless the group was held without a break until now.
   in_actor::task<result_of<done>> confirm(group_id id);
 
-  /// Returns whether the group was held, and its hold is not known to have ended.
-  bool has(group_id id) const {
-    return all_.contains(id);
-  }
+  /// Returns whether the group has confirmed its hold so recently that it cannot have expired.
+  /// This is for removed groups, which cannot `confirm` anything.
+  bool is_fresh(group_id id) const;
 
   void release(group_id id);
 
@@ -41,6 +40,8 @@ private:
   struct held {
     group_actor member;
     as_client::session_id session;
+    /// When the last request was sent that the group has confirmed.
+    time_point confirmed;
   };
 
   in_actor::task<> keep_renewing();
