@@ -172,7 +172,7 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
 task<result_of<std::string>>
 message_routing::record_doubts(std::set<std::string> restored,
                                bool is_whole_backup) {
-  constexpr size_t max_report_bytes = 32 << 10;
+  constexpr size_t max_report_bytes = 128 << 10;
   auto doubts = co_await find_doubts(restored, is_whole_backup);
   if (!doubts)
     co_return doubts.error();
@@ -186,10 +186,12 @@ message_routing::record_doubts(std::set<std::string> restored,
   report_doubts report{
     result.substr(0, result.rfind('\n', max_report_bytes) + 1)};
   if (report.text != result)
-    report.text += fmt::format("The rest is in the log of node {}.\n",
-                               catalog_.me().value);
+    report.text
+      += fmt::format("The rest was only written to the log of node {}.\n",
+                     catalog_.me().value);
   auto recorded = co_await catalog_.commit(report);
-  if (!recorded)
+  // A catalog with small commands must not keep the messages waiting for ever.
+  if (!recorded && recorded.error().code != errc::too_large)
     co_return recorded.error();
   co_return result;
 }
