@@ -63,6 +63,9 @@ int print_snapshot_status(const argument_list& args) {
   auto size = std::filesystem::file_size(path, named_by_load);
   // Only a copy from etcd's directory may lack the checksum, and it consists of whole pages.
   auto saved = load_saved_state(path, {}, size % 512 != 0);
+  if (saved.of_etcd && size % 512 == 0)
+    fmt::print(stderr,
+               "The file has no checksum, so its values are not verified.\n");
   auto revision = saved.store.changes().present().newest.value;
   auto keys = saved.store.state().live().size();
   auto hash = decode_result(saved.store.store().query(encode_request(

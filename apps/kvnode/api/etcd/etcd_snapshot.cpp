@@ -72,9 +72,9 @@ void check_hash(std::string_view file, bool needs_hash) {
     require_intact(file.ends_with(snapshot_hash{}.add(database).finish()),
                    "its checksum");
   } else if (needs_hash) {
-    throw std::runtime_error{"the snapshot does not end with a checksum. If it "
-                             "is a copy from the data "
-                             "directory of etcd, add --skip-hash-check"};
+    throw std::runtime_error{
+      "the snapshot does not end with a checksum, so it may be cut short. To "
+      "restore a copy from the data directory of etcd, add --skip-hash-check"};
   }
 }
 
