@@ -815,8 +815,7 @@ TEST_CASE_FIXTURE(
   CHECK(!is_any_held());
 }
 
-TEST_CASE_FIXTURE(offices,
-                  "a backup names a removed group that it could not hold") {
+TEST_CASE_FIXTURE(offices, "a backup names a removed group of its cut") {
   for (auto i = 0; i < 20; ++i)
     all
       .ask(node_1,
@@ -824,29 +823,22 @@ TEST_CASE_FIXTURE(offices,
       .value();
   all.ask(node_1, in_catalog::create{"last", {server_id{5}}}).value();
   deliver({"last", "a"});
-  auto is_held = true;
-  SUBCASE("but leaves it out if it was held") {
+  SUBCASE("which cannot confirm its hold") {
     sim.run_for(1s);
   }
-  SUBCASE("since it may have sent messages to saved groups") {
-    is_held = false;
+  SUBCASE("or was never held") {
     crash(5);
     sim.run_for(15s);
   }
-  auto delay = 150ms;
-  SUBCASE("or whose hold may have expired") {
-    is_held = false;
-    delay = 500ms;
-  }
-  sim.network().slow_down(node_1, server_id{4}, delay);
+  sim.network().slow_down(node_1, server_id{4}, 150ms);
   all.spawn<office_v1>(node_1 + 1,
                        [](caf::scheduled_actor* self, auto catalog) {
                          return remove_later(self, catalog, {"last"});
                        });
   auto saved = all.save(node_1, backup)->back();
   REQUIRE(all.ask(node_1, in_catalog::list{"last"})->empty());
-  CHECK(saved.name == (is_held ? "slow19" : "last"));
-  CHECK(saved.problem.empty() == is_held);
+  CHECK(saved.name == "last");
+  CHECK(contains(saved.problem, "was removed"));
 }
 
 TEST_CASE_FIXTURE(offices, "each group of a catalog works where it leads") {

@@ -173,11 +173,6 @@ private:
     return std::string{to_string(x.code)} + ": " + x.text;
   }
 
-  /// Returns whether a group may have exchanged messages with groups that were saved already.
-  bool has_escaped(group_id id) const {
-    return holds_ && at_cut_.contains(id) && !holds_->is_fresh(id);
-  }
-
   /// Fails only if the catalog does, since all further groups would then.
   task<result_of<done>> save_or_name(saved_group group, group_actor from) {
     for (auto attempt = 1; group.problem.empty(); ++attempt) {
@@ -197,10 +192,14 @@ private:
       auto is_removed = listed->empty() || listed->front().name != group.name;
       // Its last messages may have gone to a group that is saved already.
       needs_holds_ = is_removed && has_senders_ && !holds_;
-      // A removed group is not missing. But if parts of it were written, a record has to
-      // tell the reader that the rest will not come.
-      if (is_removed && !versions_.contains(group.id) && !has_escaped(group.id))
+      // A removed group is not missing, unless it was part of the cut: it cannot confirm that
+      // it has sent nothing to the groups that are saved already. And if parts of it were
+      // written, a record has to tell the reader that the rest will not come.
+      if (is_removed && !at_cut_.contains(group.id)
+          && !versions_.contains(group.id))
         co_return done{};
+      if (is_removed)
+        group.problem = "it was removed during the backup";
     }
     write({group});
     co_return done{};

@@ -34,7 +34,6 @@ void message_holds::release_all() {
 
 in_actor::task<result_of<bool>> message_holds::hold(group_id id,
                                                     group_actor member) {
-  auto sent = now(self);
   auto request = commit_operation(self, member, op::hold{cut_, hold_time});
   auto result = co_await request;
   if (!result && result.error().code == errc::rejected
@@ -43,7 +42,7 @@ in_actor::task<result_of<bool>> message_holds::hold(group_id id,
                       "it has too many sessions, and a backup needs one"};
   if (!result)
     co_return result.error();
-  all_[id] = {member, as_client::session_id{result->entry.index.value}, sent};
+  all_[id] = {member, as_client::session_id{result->entry.index.value}};
   if (!std::exchange(is_renewing_, true))
     keep_renewing();
   co_return !result->answer.empty();
@@ -53,30 +52,15 @@ in_actor::task<> message_holds::keep_renewing() {
   while (!all_.empty()) {
     co_await in_actor::sleep_for(self, hold_time / 6);
     for (auto& [id, x] : all_)
-      renew(id, x);
+      post_operation(x.member, op::renew_session{x.session});
   }
   is_renewing_ = false;
 }
 
-in_actor::task<> message_holds::renew(group_id id, held x) {
-  auto sent = now(self);
-  auto request = commit_operation(self, x.member, op::renew_session{x.session},
-                                  {}, 1);
-  auto result = co_await request;
-  if (result && all_.contains(id))
-    all_.at(id).confirmed = sent;
-}
-
-bool message_holds::is_fresh(group_id id) const {
-  // Leaves a margin for the clocks of the group's leaders.
-  return all_.contains(id)
-         && now(self) - all_.at(id).confirmed < hold_time * 2 / 3;
-}
-
 in_actor::task<result_of<done>> message_holds::confirm(group_id id) {
   if (!all_.contains(id))
-    co_return failure{errc::overloaded, "it may have taken messages, since the "
-                                        "backup was paused or read too slowly"};
+    co_return failure{errc::overloaded,
+                      "the backup was read too slowly to hold its messages"};
   auto& x = all_.at(id);
   auto request = commit_operation(self, x.member, op::renew_session{x.session});
   auto result = co_await request;

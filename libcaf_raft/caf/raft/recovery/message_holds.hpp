@@ -26,10 +26,6 @@ public:
   /// Fails unless the group was held without a break until now.
   in_actor::task<result_of<done>> confirm(group_id id);
 
-  /// Returns whether the group has confirmed its hold so recently that it cannot have expired.
-  /// This is for removed groups, which cannot `confirm` anything.
-  bool is_fresh(group_id id) const;
-
   void release(group_id id);
 
   void release_all();
@@ -40,12 +36,9 @@ private:
   struct held {
     group_actor member;
     as_client::session_id session;
-    /// When the last request was sent that the group has confirmed.
-    time_point confirmed;
   };
 
   in_actor::task<> keep_renewing();
-  in_actor::task<> renew(group_id id, held x);
 
   cut_id cut_;
   std::map<group_id, held> all_;
