@@ -172,7 +172,8 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
 task<result_of<std::string>>
 message_routing::record_doubts(std::set<std::string> restored,
                                bool is_whole_backup) {
-  constexpr size_t max_report_bytes = 128 << 10;
+  auto max_report_bytes = std::min<size_t>(
+    128 << 10, catalog_.node.cfg.catalog.max_command_bytes / 2);
   auto doubts = co_await find_doubts(restored, is_whole_backup);
   if (!doubts)
     co_return doubts.error();
@@ -190,8 +191,7 @@ message_routing::record_doubts(std::set<std::string> restored,
       += fmt::format("The rest was only written to the log of node {}.\n",
                      catalog_.me().value);
   auto recorded = co_await catalog_.commit(report);
-  // A catalog with small commands must not keep the messages waiting for ever.
-  if (!recorded && recorded.error().code != errc::too_large)
+  if (!recorded)
     co_return recorded.error();
   co_return result;
 }
