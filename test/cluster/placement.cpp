@@ -659,8 +659,9 @@ TEST_CASE("an emptied node awaits its vote in the groups that can heal") {
   placed x;
   x.create("123");
   auto waits = [&](uint64_t node, uint64_t directory) {
-    return awaits_readmission(x.state, x.state.at("0"),
-                              {server_id{node}, incarnation_t{directory}});
+    return in_catalog::readmission::awaited
+           == readmission_of(x.state, x.state.at("0"),
+                             {server_id{node}, incarnation_t{directory}});
   };
   CHECK_FALSE(waits(3, 1));
   CHECK_FALSE(waits(4, 3));
@@ -671,15 +672,20 @@ TEST_CASE("an emptied node awaits its vote in the groups that can heal") {
   own.promote = own.returns = true;
   all.voters.pop_back();
   CHECK(waits(3, 3));
-  own.promote = own.returns = false;
+  own.returns = false;
+  CHECK_FALSE_MESSAGE(waits(3, 3), "it is the target of a move");
+  std::swap(own.promote, own.leave);
+  CHECK_MESSAGE(waits(3, 3), "it is the source of a move");
+  own.leave = false;
+  x.break_members("-d-");
   all.outgoing = all.voters;
   all.voters.push_back(own.id);
   CHECK(waits(3, 3));
   SUBCASE("until the change has ended") {
     all.outgoing.clear();
   }
-  SUBCASE("unless the group has no majority") {
-    x.break_members("d--");
+  SUBCASE("unless the group has lost its majority") {
+    x.break_members("w--");
   }
   SUBCASE("or its member cannot start") {
     x.break_members("--s");

@@ -1,13 +1,13 @@
 #include "caf/raft/admin/health.hpp"
 
 #include "caf/raft/admin/json.hpp"
+#include "caf/raft/data/awaited_vote.hpp"
 #include "caf/raft/http/tokens.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <chrono>
 #include <ctime>
 
@@ -80,19 +80,7 @@ std::string tag_of_cluster(cluster_id x) {
 }
 
 bool awaits_its_vote(const status& x) {
-  auto* all = x.members.value.get();
-  if (all == nullptr)
-    return false;
-  auto own = std::ranges::find(all->members, x.id, &member::id);
-  if (own == all->members.end())
-    return false;
-  // A learner with `leave` is a voter that has lost its directory during a replacement.
-  if (std::ranges::count(all->voters, x.id) == 0)
-    return own->promote
-           || (own->leave && std::ranges::count(all->outgoing, x.id) == 0);
-  auto is_joining = !all->outgoing.empty()
-                    && std::ranges::count(all->outgoing, x.id) == 0;
-  return is_joining || own->incarnation != x.incarnation;
+  return x.members.value && awaits_vote(*x.members.value, x.id, x.incarnation);
 }
 
 std::optional<ailment> ailment_of(const status& member,

@@ -200,12 +200,16 @@ private:
     if (state.is_upgraded)
       placement_.run();
     co_await members_.await_starts(until::started);
-    auto waits = [this](auto& x) {
-      return awaits_readmission(state, x.second, node.actors.me);
-    };
-    while (std::ranges::any_of(state.records, waits))
+    for (;;) {
+      auto worst = readmission::not_needed;
+      for (auto& x : state.records)
+        worst = std::max(worst,
+                         readmission_of(state, x.second, node.actors.me));
+      node.running->set_starting(worst == readmission::awaited);
+      if (worst == readmission::not_needed)
+        break;
       co_await in_actor::sleep_for(self, node.cfg.catalog.election_timeout / 2);
-    node.running->set_starting(false);
+    }
   }
 
   /// A node that was removed hears no more of the catalog. Its members would go on serving

@@ -2,6 +2,7 @@
 
 #include "caf/raft/cluster/placement.hpp"
 #include "caf/raft/core/quorum.hpp"
+#include "caf/raft/data/awaited_vote.hpp"
 
 #include <fmt/format.h>
 
@@ -58,21 +59,25 @@ group_health judge_group(const table& state, const record& group) {
   return result;
 }
 
-bool awaits_readmission(const table& state, const record& group,
-                        const member_identity& node) {
-  auto& all = group.members;
-  auto* own = core::find_member(all, node.id);
+readmission readmission_of(const table& state, const record& group,
+                           const member_identity& node) {
+  auto* own = core::find_member(group.members, node.id);
   auto details = state.details_of(group.name, node.id);
-  if (own == nullptr
-      || (!details.machine.problem.empty() && !may_be_slow(details.machine)))
-    return false;
-  auto is_joining = core::is_joint(all)
-                    && std::ranges::count(all.outgoing, node.id) == 0;
   // The table may not know the new directory yet.
-  auto is_lost = !core::names(all, identity_in_group(node, details.joined));
-  auto waits = core::is_voter(all, node.id) ? is_joining || is_lost
-                                            : own->returns;
-  return waits && judge_group(state, group).can_heal();
+  auto directory = identity_in_group(node, details.joined).incarnation;
+  // The target of a move has lost no vote.
+  if (own == nullptr || (own->promote && !own->returns)
+      || !awaits_vote(group.members, node.id, directory))
+    return readmission::not_needed;
+  auto health = judge_group(state, group);
+  // The table learns late that a node is back.
+  auto may_vote = [&](server_id id) {
+    return !health.is(id, member_state::lost_directory);
+  };
+  auto works = details.machine.problem.empty() || may_be_slow(details.machine);
+  return works && core::is_quorum(group.members, may_vote)
+           ? readmission::awaited
+           : readmission::needs_operator;
 }
 
 std::string describe_member(const table& state, const record& group,

@@ -83,10 +83,16 @@ struct group_health {
 
 group_health judge_group(const table& state, const record& group);
 
-/// Returns whether a node with this directory has yet to get back its vote in a group. False if
-/// waiting would not help, since the group cannot heal or the member does not work.
-bool awaits_readmission(const table& state, const record& group,
-                        const member_identity& node);
+/// Whether a member that has lost its directory gets its vote back, in the order of urgency.
+enum class readmission : uint8_t {
+  not_needed,
+  /// The group has lost its majority for good, or the member does not work.
+  needs_operator,
+  awaited,
+};
+
+readmission readmission_of(const table& state, const record& group,
+                           const member_identity& node);
 
 /// Says why a member does not work, as in "node 3 is down"; empty if it does.
 std::string describe_member(const table& state, const record& group,
