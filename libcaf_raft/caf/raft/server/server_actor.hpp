@@ -330,8 +330,8 @@ private:
   /// incarnation; empty until there is one.
   std::optional<index_t> admitted_at_;
   std::map<server_id, moved_member> moved_;
-  /// The connected members that have no cluster, with their directories.
-  std::map<server_id, incarnation_t> unformed_;
+  /// The directories of the connected nodes.
+  std::map<server_id, incarnation_t> directories_;
   /// The index of the configuration that has removed this member.
   std::optional<index_t> removed_at_;
 };

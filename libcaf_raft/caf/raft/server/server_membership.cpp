@@ -51,12 +51,11 @@ member_seen server_state::in_this_group(member_seen node) const {
 constexpr timespan doubt_of_address = std::chrono::seconds(10);
 
 void server_state::on(const member_seen& msg) {
-  if (msg.unformed) {
-    unformed_[msg.member.id] = in_this_group(msg).member.incarnation;
+  directories_[msg.member.id] = msg.member.incarnation;
+  if (msg.unformed)
     return roles_.tell(in_this_group(msg));
-  }
-  unformed_.erase(msg.member.id);
   if (msg.address.empty()) {
+    directories_.erase(msg.member.id);
     // It may come back at another address, or with another program.
     moved_.erase(msg.member.id);
     versions_.forget(msg.member.id);

@@ -26,11 +26,15 @@ void server_state::on(const get_status& msg) {
 
 /// Returns why a connection to this member does not help; empty if it does.
 std::string server_state::why_unusable(server_id id) const {
+  auto is_lost = [this](server_id x) {
+    return newest_ && core::is_voter(*newest_, x) && directories_.contains(x)
+           && !core::names(*newest_, identity_in_group({x, directories_.at(x)},
+                                                       joined_.of(x)));
+  };
   // A leader would readmit it.
-  if (auto i = unformed_.find(id); i != unformed_.end() && !roles_.leader().id()
-                                   && newest_ && core::is_voter(*newest_, id)
-                                   && !core::names(*newest_, {id, i->second}))
-    return "it has an empty directory";
+  if (auto leader = roles_.leader().id();
+      is_lost(id) && (!leader || is_lost(leader)))
+    return "it has lost its directory";
   return versions_.conflict_with(id);
 }
 
