@@ -20,7 +20,7 @@ std::string vote_of(const json& member) {
   if (is_set(member, "promote"))
     return "learner, becomes a voter";
   if (is_set(member, "leave"))
-    return "voter, will be removed";
+    return votes ? "voter, will be removed" : "learner, will be removed";
   return votes ? "voter" : "learner";
 }
 
