@@ -254,7 +254,7 @@ in_actor::task<> write_later(caf::scheduled_actor* self,
 in_actor::task<> remove_later(caf::scheduled_actor* self,
                               in_catalog::handle_of<office_v1> catalog,
                               in_catalog::remove x) {
-  co_await in_actor::sleep_for(self, 4s);
+  co_await in_actor::sleep_for(self, 7s);
   std::ignore = co_await in_actor::request(catalog, x);
 }
 
@@ -306,6 +306,16 @@ struct offices {
   void create(const std::string& name) {
     all.ask(node_1, in_catalog::create{name, {node_1, node_1 + 1, node_1 + 2}})
       .value();
+  }
+
+  /// They make a backup long if node 4 is slow. The group "last" is saved after them.
+  void create_slow_groups() {
+    for (auto i = 0; i < 20; ++i)
+      all
+        .ask(node_1,
+             in_catalog::create{"slow" + std::to_string(i), {server_id{4}}})
+        .value();
+    all.ask(node_1, in_catalog::create{"last", {server_id{5}}}).value();
   }
 
   template <class Request>
@@ -816,12 +826,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(offices, "a backup names a removed group of its cut") {
-  for (auto i = 0; i < 20; ++i)
-    all
-      .ask(node_1,
-           in_catalog::create{"slow" + std::to_string(i), {server_id{4}}})
-      .value();
-  all.ask(node_1, in_catalog::create{"last", {server_id{5}}}).value();
+  create_slow_groups();
   deliver({"last", "a"});
   SUBCASE("which cannot confirm its hold") {
     sim.run_for(1s);
@@ -830,7 +835,7 @@ TEST_CASE_FIXTURE(offices, "a backup names a removed group of its cut") {
     crash(5);
     sim.run_for(15s);
   }
-  sim.network().slow_down(node_1, server_id{4}, 150ms);
+  sim.network().slow_down(node_1, server_id{4}, 300ms);
   all.spawn<office_v1>(node_1 + 1,
                        [](caf::scheduled_actor* self, auto catalog) {
                          return remove_later(self, catalog, {"last"});
@@ -839,6 +844,25 @@ TEST_CASE_FIXTURE(offices, "a backup names a removed group of its cut") {
   REQUIRE(all.ask(node_1, in_catalog::list{"last"})->empty());
   CHECK(saved.name == "last");
   CHECK(contains(saved.problem, "was removed"));
+}
+
+TEST_CASE_FIXTURE(offices, "a backup notices the first messages of a cluster") {
+  create_slow_groups();
+  without_outbox = node_1;
+  all.ask(node_1, in_catalog::remove{"a"}).value();
+  all.ask(node_1, in_catalog::remove{"b"}).value();
+  crash(1);
+  sim.start(node_1);
+  sim.run_for(10s);
+  sim.network().slow_down(node_1, server_id{4}, 300ms);
+  all.spawn<office_v1>(node_1 + 1,
+                       [](caf::scheduled_actor* self, auto catalog) {
+                         write_later(self, catalog, {"last", "c"});
+                         return remove_later(self, catalog, {"last"});
+                       });
+  REQUIRE(all.save(node_1, backup)->back().name == "slow19");
+  all.restore(node_1, backup, {"c", true}).value();
+  CHECK(of("c").got["last"] == numbers{1});
 }
 
 TEST_CASE_FIXTURE(offices, "each group of a catalog works where it leads") {

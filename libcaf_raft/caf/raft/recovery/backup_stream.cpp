@@ -190,6 +190,12 @@ private:
       if (!listed)
         co_return listed.error();
       auto is_removed = listed->empty() || listed->front().name != group.name;
+      // The first messages of the cluster may have been sent during this backup.
+      if (is_removed && !has_senders_) {
+        auto again = co_await list_sources();
+        if (!again)
+          co_return again.error();
+      }
       // Its last messages may have gone to a group that is saved already.
       needs_holds_ = is_removed && has_senders_ && !holds_;
       // A removed group is not missing, unless it was part of the cut: it cannot confirm that
