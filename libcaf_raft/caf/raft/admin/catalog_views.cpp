@@ -91,9 +91,8 @@ reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
     if (of->is_catalog_blocked())
       verdict = {"catalog_blocked", blocked};
     else if (!verdict && of->is_starting())
-      verdict
-        = {"catching_up",
-           "this node is still starting its members, or they lack their votes"};
+      verdict = {"catching_up", "this node is still starting its members, or "
+                                "they lack their votes; see kvctl catalog"};
   };
   result.status = [of](const status&, json& to) {
     to["has_catalog"] = static_cast<bool>(of->catalog());

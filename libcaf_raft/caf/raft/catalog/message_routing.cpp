@@ -172,8 +172,6 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
 task<result_of<std::string>>
 message_routing::record_doubts(std::set<std::string> restored,
                                bool is_whole_backup) {
-  auto max_report_bytes = std::min<size_t>(
-    128 << 10, catalog_.node.cfg.catalog.max_command_bytes / 2);
   auto doubts = co_await find_doubts(restored, is_whole_backup);
   if (!doubts)
     co_return doubts.error();
@@ -184,16 +182,19 @@ message_routing::record_doubts(std::set<std::string> restored,
   }
   if (result.empty())
     co_return result;
-  report_doubts report{
-    result.substr(0, result.rfind('\n', max_report_bytes) + 1)};
-  if (report.text != result)
-    report.text
-      += fmt::format("The rest was only written to the log of node {}.\n",
-                     catalog_.me().value);
-  auto recorded = co_await catalog_.commit(report);
-  if (!recorded)
-    co_return recorded.error();
-  co_return result;
+  // Only the catalog's leader knows how large a command may be.
+  for (size_t limit = 128 << 10;; limit /= 2) {
+    report_doubts report{result.substr(0, result.rfind('\n', limit) + 1)};
+    if (report.text != result)
+      report.text
+        += fmt::format("The rest was only written to the log of node {}.\n",
+                       catalog_.me().value);
+    auto recorded = co_await catalog_.commit(report);
+    if (recorded)
+      co_return result;
+    if (recorded.error().code != errc::too_large || limit == 0)
+      co_return recorded.error();
+  }
 }
 
 task<result_of<std::vector<std::string>>>
