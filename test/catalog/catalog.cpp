@@ -332,6 +332,18 @@ TEST_CASE_FIXTURE(cluster,
   CHECK(count(3, "3", 0) == 6);
 }
 
+TEST_CASE_FIXTURE(cluster, "a node takes no backup before its catalog runs") {
+  start({1, 2, 3});
+  until_done(at[1], in_catalog::create{"a"});
+  nodes[1] = nullptr;
+  start_node(1);
+  nodes[1]->spawn_group<counter>().value();
+  REQUIRE(nodes[1]->groups()->is_starting());
+  auto saved = in_backup::save(*nodes[1], base.path + "/backup");
+  CHECK(saved.error().text.find("not started its catalog")
+        != std::string::npos);
+}
+
 TEST_CASE_FIXTURE(cluster, "salvage keeps the writes that a halted member has "
                            "stored, or says that they are missing") {
   options.halt_failed_groups = true;

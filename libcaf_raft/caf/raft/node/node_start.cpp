@@ -233,6 +233,8 @@ result_of<done> node::impl::start() {
   // A crash may have left only the snapshot of a group that was being dropped.
   for (auto& x : storage::list_snapshots(cfg.data_dir))
     stored_groups.insert(x.first);
+  // Until `spawn_catalog`, neither health checks nor backups may overlook its groups.
+  running->set_starting(stored_groups.contains(in_catalog::own_group));
   warn_of_wildcards(cfg, say);
   return run(std::move(*store), std::move(*snapshots), *certificate,
              cfg.seed != 0 ? cfg.seed : draw());

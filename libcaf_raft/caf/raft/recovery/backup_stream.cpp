@@ -274,6 +274,11 @@ private:
 
 stream::stream(actor_system& sys, const running_groups& of)
   : buffer_(std::make_shared<buffer>()) {
+  if ((of.is_starting() || of.find(in_catalog::own_group)) && !of.catalog()) {
+    buffer_->end = failure{errc::no_leader,
+                           "this node has not started its catalog yet"};
+    return;
+  }
   buffer_->source = spawn_at<backup_source_state>(
     sys, placement::scheduled, buffer_, of.catalog(), of.all());
 }
