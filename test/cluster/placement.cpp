@@ -685,7 +685,7 @@ TEST_CASE("an emptied node awaits its vote in the groups that can heal") {
     all.outgoing.clear();
   }
   SUBCASE("unless the group has lost its majority") {
-    x.break_members("w--");
+    x.break_members("-w-");
   }
   SUBCASE("or its member cannot start") {
     x.break_members("--s");

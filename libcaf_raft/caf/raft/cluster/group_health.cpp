@@ -10,15 +10,20 @@ namespace caf::raft::in_catalog {
 
 namespace {
 
+bool has_lost_directory(const table& state, const member& x,
+                        const member_details& details) {
+  auto i = state.directories.find(x.id);
+  // A new member has no incarnation until the group has heard it.
+  return x.incarnation && i != state.directories.end()
+         && identity_in_group({x.id, i->second}, details.joined).incarnation
+              != x.incarnation;
+}
+
 member_state judge_member(const table& state, const record& group,
                           const member& x, const member_details& details) {
   if (!answers(state, x.id))
     return member_state::down;
-  // A new member has no incarnation until the group has heard it.
-  if (auto i = state.directories.find(x.id);
-      x.incarnation && i != state.directories.end()
-      && identity_in_group({x.id, i->second}, details.joined).incarnation
-           != x.incarnation)
+  if (has_lost_directory(state, x, details))
     return member_state::lost_directory;
   if (!is_up(state, x.id))
     return member_state::cannot_store;
@@ -69,10 +74,10 @@ readmission readmission_of(const table& state, const record& group,
   if (own == nullptr || (own->promote && !own->returns)
       || !awaits_vote(group.members, node.id, directory))
     return readmission::not_needed;
-  auto health = judge_group(state, group);
-  // The table learns late that a node is back.
+  // A node that is down counts, since the table learns late that it is back.
   auto may_vote = [&](server_id id) {
-    return !health.is(id, member_state::lost_directory);
+    return !has_lost_directory(state, *core::find_member(group.members, id),
+                               state.details_of(group.name, id));
   };
   auto works = details.machine.problem.empty() || may_be_slow(details.machine);
   return works && core::is_quorum(group.members, may_vote)

@@ -1,4 +1,5 @@
 #include "caf/raft/assert.hpp"
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/cluster/cluster_bootstrap.hpp"
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/net/tcp_transport.hpp"

@@ -34,7 +34,7 @@ std::string server_state::why_unusable(server_id id) const {
   // A leader would readmit it.
   if (auto leader = roles_.leader().id();
       is_lost(id) && (!leader || is_lost(leader)))
-    return "it has lost its directory";
+    return "it has lost its directory, or was never admitted";
   return versions_.conflict_with(id);
 }
 
