@@ -332,7 +332,7 @@ TEST_CASE_FIXTURE(cluster,
   CHECK(count(3, "3", 0) == 6);
 }
 
-TEST_CASE_FIXTURE(cluster, "a node takes no backup before its catalog runs") {
+TEST_CASE_FIXTURE(cluster, "a node takes no backup while it starts or stops") {
   start({1, 2, 3});
   until_done(at[1], in_catalog::create{"a"});
   nodes[1] = nullptr;
@@ -340,8 +340,10 @@ TEST_CASE_FIXTURE(cluster, "a node takes no backup before its catalog runs") {
   nodes[1]->spawn_group<counter>().value();
   REQUIRE(nodes[1]->groups()->is_starting());
   auto saved = in_backup::save(*nodes[1], base.path + "/backup");
-  CHECK(saved.error().text.find("not started its catalog")
-        != std::string::npos);
+  check_refused(saved, errc::no_leader, "not started its catalog");
+  nodes[2]->stop({});
+  check_refused(in_backup::save(*nodes[2], base.path + "/backup"),
+                errc::no_leader, "is stopping");
 }
 
 TEST_CASE_FIXTURE(cluster, "salvage keeps the writes that a halted member has "

@@ -46,10 +46,16 @@ public:
   /// the one that makes a state machine, or `on_drop`. It starts no member meanwhile.
   bool is_catalog_blocked() const;
 
-  /// Whether the catalog has yet to start the members that this node had at its start.
+  /// Whether the catalog has yet to start the members that this node had at its start, or
+  /// they have yet to get their votes back.
   bool is_starting() const;
 
+  /// Whether `node::stop` has begun. Groups may be missing from then on.
+  bool is_stopping() const;
+
   // For the node.
+
+  void set_stopping();
 
   void set_starting(bool x);
 
@@ -72,6 +78,7 @@ private:
   std::map<group_id, running_group> all_;
   actor catalog_;
   bool is_starting_ = false;
+  bool is_stopping_ = false;
   std::optional<std::chrono::steady_clock::time_point> call_since_;
   std::shared_ptr<const in_catalog::overview> overview_;
 };

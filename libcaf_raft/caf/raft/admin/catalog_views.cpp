@@ -88,7 +88,9 @@ reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
                            "not return, so this node starts no member";
   reporter result;
   result.health = [of](const status&, std::optional<ailment>& verdict) {
-    if (of->is_catalog_blocked())
+    if (of->is_stopping())
+      verdict = {"stopping", "this node is shutting down"};
+    else if (of->is_catalog_blocked())
       verdict = {"catalog_blocked", blocked};
     else if (!verdict && of->is_starting())
       verdict = {"catching_up", "this node is still starting its members, or "

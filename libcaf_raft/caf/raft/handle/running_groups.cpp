@@ -63,6 +63,16 @@ bool running_groups::is_starting() const {
   return is_starting_;
 }
 
+bool running_groups::is_stopping() const {
+  std::lock_guard guard{mutex_};
+  return is_stopping_;
+}
+
+void running_groups::set_stopping() {
+  std::lock_guard guard{mutex_};
+  is_stopping_ = true;
+}
+
 void running_groups::set_starting(bool x) {
   std::lock_guard guard{mutex_};
   is_starting_ = x;

@@ -14,6 +14,7 @@ namespace caf::raft {
 bool node::impl::stop(timespan limit) {
   std::unique_lock guard{mutex};
   has_ended = true;
+  running->set_stopping();
   file_task.reset();
   limit = std::clamp(limit, timespan{}, longest_wait);
   auto deadline = std::chrono::steady_clock::now() + limit;

@@ -274,13 +274,18 @@ private:
 
 stream::stream(actor_system& sys, const running_groups& of)
   : buffer_(std::make_shared<buffer>()) {
-  if ((of.is_starting() || of.find(in_catalog::own_group)) && !of.catalog()) {
+  // In this order, so that no start or stop can slip in between.
+  auto is_starting = of.is_starting();
+  auto local = of.all();
+  auto catalog = of.catalog();
+  if (of.is_stopping())
+    buffer_->end = failure{errc::no_leader, "this node is stopping"};
+  else if (!catalog && (is_starting || of.find(in_catalog::own_group)))
     buffer_->end = failure{errc::no_leader,
                            "this node has not started its catalog yet"};
-    return;
-  }
-  buffer_->source = spawn_at<backup_source_state>(
-    sys, placement::scheduled, buffer_, of.catalog(), of.all());
+  else
+    buffer_->source = spawn_at<backup_source_state>(
+      sys, placement::scheduled, buffer_, catalog, std::move(local));
 }
 
 stream::~stream() {
