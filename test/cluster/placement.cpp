@@ -673,7 +673,7 @@ TEST_CASE("an emptied node awaits its vote in the groups that can heal") {
   all.voters.pop_back();
   CHECK(waits(3, 3));
   own.returns = false;
-  CHECK_FALSE_MESSAGE(waits(3, 3), "it is the target of a move");
+  CHECK_MESSAGE(waits(3, 3), "a move has made it a new member");
   std::swap(own.promote, own.leave);
   CHECK_MESSAGE(waits(3, 3), "it is the source of a move");
   own.leave = false;

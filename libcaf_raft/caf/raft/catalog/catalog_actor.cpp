@@ -200,13 +200,24 @@ private:
     if (state.is_upgraded)
       placement_.run();
     co_await members_.await_starts(until::started);
+    co_await await_votes();
+  }
+
+  /// Only for the groups that lack this node's vote at its start: later moves must not take it
+  /// out of a load balancer.
+  task<> await_votes() {
+    std::set<std::string> names;
+    for (auto& x : state.records)
+      names.insert(x.first);
     for (;;) {
-      auto worst = readmission::not_needed;
-      for (auto& x : state.records)
-        worst = std::max(worst,
-                         readmission_of(state, x.second, node.actors.me));
-      node.running->set_starting(worst == readmission::awaited);
-      if (worst == readmission::not_needed)
+      auto waits = false;
+      std::erase_if(names, [&](auto& x) {
+        auto found = readmission_of(state, state.at(x), node.actors.me);
+        waits = waits || found == readmission::awaited;
+        return found == readmission::not_needed;
+      });
+      node.running->set_starting(waits);
+      if (names.empty())
         break;
       co_await in_actor::sleep_for(self, node.cfg.catalog.election_timeout / 2);
     }

@@ -66,13 +66,10 @@ group_health judge_group(const table& state, const record& group) {
 
 readmission readmission_of(const table& state, const record& group,
                            const member_identity& node) {
-  auto* own = core::find_member(group.members, node.id);
   auto details = state.details_of(group.name, node.id);
   // The table may not know the new directory yet.
   auto directory = identity_in_group(node, details.joined).incarnation;
-  // The target of a move has lost no vote.
-  if (own == nullptr || (own->promote && !own->returns)
-      || !awaits_vote(group.members, node.id, directory))
+  if (!awaits_vote(group.members, node.id, directory))
     return readmission::not_needed;
   // A node that is down counts, since the table learns late that it is back.
   auto may_vote = [&](server_id id) {

@@ -83,7 +83,7 @@ struct group_health {
 
 group_health judge_group(const table& state, const record& group);
 
-/// Whether a member that has lost its directory gets its vote back, in the order of urgency.
+/// Whether a member that is new, or has lost its directory, gets its vote.
 enum class readmission : uint8_t {
   not_needed,
   /// The group has lost its majority for good, or the member does not work.
