@@ -238,7 +238,10 @@ void connections(const status& x, findings& to) {
   if (away.empty())
     return;
   std::string advice;
-  if (takes_part(x) && !x.leader && !may_have_majority(x)) {
+  // A learner names its last leader until it hears another.
+  auto has_no_leader
+    = !x.leader || (x.role == role_name::learner && contains(away, x.leader));
+  if (takes_part(x) && has_no_leader && !may_have_majority(x)) {
     std::erase_if(away, [&](server_id id) {
       return !core::is_voter(*x.members.value, id);
     });
