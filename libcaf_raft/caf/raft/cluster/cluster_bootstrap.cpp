@@ -360,7 +360,8 @@ std::optional<refusal> check_hello(const hello& self,
         "the directory of {} was lost, or an old copy was restored: the "
         "configuration at index {} names it as incarnation {}, but it is now "
         "{}, and the newest configuration that it has stored is at {}; start "
-        "it with its former data directory, or with an empty one",
+        "it with its former data directory, or with an empty one. Keep the "
+        "present directory aside, since it may have the last copy of a group",
         sender, committed.index.value, hex(known->incarnation),
         hex(msg.incarnation), msg.newest_configuration->value)};
   return std::nullopt;
