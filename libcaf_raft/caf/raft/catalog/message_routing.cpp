@@ -168,7 +168,7 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
   co_return result;
 }
 
-/// Once the messages go on, nobody could find the doubts again.
+/// Stores the report in the catalog, since the groups can be compared only while they are paused.
 task<result_of<std::string>>
 message_routing::record_doubts(std::set<std::string> restored,
                                bool is_whole_backup) {

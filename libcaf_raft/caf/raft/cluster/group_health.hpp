@@ -83,7 +83,7 @@ struct group_health {
 
 group_health judge_group(const table& state, const record& group);
 
-/// Whether a member that is new, or has lost its directory, gets its vote.
+/// Tells a starting node whether to wait for its vote in a group.
 enum class readmission : uint8_t {
   not_needed,
   /// The group has lost its majority for good, or the member does not work.
