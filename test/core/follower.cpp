@@ -319,7 +319,7 @@ TEST_CASE("a heartbeat is answered without waiting for the disk") {
 }
 
 TEST_CASE("a heartbeat moves the commit index, but not beyond the log") {
-  auto self = make_follower({1, 1, 1});
+  auto self = make_follower({1, 1, 5});
   on_heartbeat(self, beat(2), t0);
   CHECK(self.state.commit_index == index_t{2});
   // The leader counts on more entries than the log has, so the last ones may
@@ -332,6 +332,17 @@ TEST_CASE("a heartbeat moves the commit index, but not beyond the log") {
   CHECK(self.state.commit_index == index_t{2});
   on_commit_notice(self, {member_sender(2), term_t{5}, leading, index_t{3}});
   CHECK(self.state.commit_index == index_t{3});
+}
+
+TEST_CASE("a follower commits only entries that it knows to be the leader's") {
+  auto self = make_follower({1, 1, 1});
+  on_heartbeat(self, beat(2), t0);
+  on_commit_notice(self, {member_sender(2), term_t{5}, leading, index_t{2}});
+  CHECK(self.state.commit_index == index_t{});
+  take(self, from_leader(at(1, 1), {1}));
+  on_heartbeat(self, beat(2), t0);
+  on_heartbeat(self, beat(3), t0);
+  CHECK(self.state.commit_index == index_t{2});
 }
 
 TEST_CASE(

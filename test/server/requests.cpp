@@ -102,6 +102,8 @@ TEST_CASE("a role knows what the log has reported to the one before it") {
   post_from_outside(role, report);
   it.run();
   it.tell(it.server, subscribe{subscriber.as<subscriber_actor>()});
+  it.arrive(append_entries{
+    member_of(3), term_t{2}, tenure_id{98}, msg.entries[0].id(), {}, {}});
   it.arrive(
     heartbeat{member_of(3), term_t{2}, tenure_id{98}, round_t{1}, index_t{1}});
   // Only durable entries are applied.

@@ -117,7 +117,7 @@ std::vector<line> table() {
     row("a commit notice", commit_notice{peer, term, theirs, index_t{1}},
         nothing, follows, follows, dies),
     row("the commit index in the answer to a read", commit_known{index_t{2}},
-        "releases 2;", nothing, nothing, nothing),
+        nothing, nothing, nothing, nothing),
     row("a request to campaign", timeout_now{peer, term, theirs},
         "ends, next 2;", "ends, next 2;", nothing, nothing),
     row("a command", append_commands{self.id, {{request_id{1}, {}, {}}}},
@@ -325,4 +325,10 @@ TEST_CASE("a role that has ended returns messages for the next one") {
     CHECK(it->after(end_role{}) == "");
     CHECK(it->after(beat) == "");
   }
+}
+
+TEST_CASE("the answer to a read commits entries that match the leader's") {
+  stage it{role_t::follower};
+  it.after(append(last_entry, 0));
+  CHECK(it.after(commit_known{index_t{2}}) == "releases 2;");
 }

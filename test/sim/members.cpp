@@ -58,6 +58,34 @@ struct changing_cluster : failure_log, members_fixture {
 
 } // namespace
 
+TEST_CASE("a copy of a former leader's directory applies no replaced entry") {
+  changing_cluster it{cluster_settings{}};
+  auto& sim = it.sim;
+  it.write();
+  auto id = sim.leader(one);
+  for (auto other : {id.value % 3 + 1, (id.value + 1) % 3 + 1}) {
+    sim.network().cut(id, server_id{other});
+    sim.network().cut(server_id{other}, id);
+  }
+  for (int i = 0; i < 30; ++i)
+    sim.submit(id, one, request_kind::command, to_bytes("put a lost"), 2s,
+               [](const outcome&) {});
+  sim.run_for(10s);
+  auto copy = *sim.disk(id).find(one);
+  sim.network().mend_all();
+  it.write();
+  sim.run_for(10s);
+  REQUIRE(sim.disk(id).find(one)->log.size() < copy.log.size());
+  sim.crash(id, crash_kind::process);
+  sim.disk(id).put(one, copy.state, copy.log);
+  sim.start(id);
+  sim.run_for(30s);
+  auto shown = status_at(sim, id);
+  CHECK(shown.applied_index <= copy.last_index() - 30);
+  CHECK_FALSE(shown.waiting_for.empty());
+  CHECK_FALSE(shown.symptoms.is_machine_stuck);
+}
+
 TEST_CASE("an old copy of a directory is detected, and its member ends") {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);

@@ -243,7 +243,10 @@ std::optional<append_result> ask_again(follower& self) {
 }
 
 void follow_commit(follower& self, index_t commit) {
-  if (commit <= self.state.log.last_index())
+  // With an entry of the leader's term, all entries before it match, too (§3.5).
+  auto last = self.state.log.last();
+  auto matching = last.term == self.state.term ? last.index : self.accepted;
+  if (commit <= matching)
     advance_commit(self.state, commit);
 }
 

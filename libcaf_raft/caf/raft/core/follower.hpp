@@ -149,9 +149,9 @@ void on_leader_message(follower& self, const member_identity& from,
 /// @returns What may be acknowledged at once.
 std::optional<append_result> accept_up_to(follower& self, index_t index);
 
-/// Follows the commit index that the leader has told us. One beyond our last
-/// index is ignored: the leader assumes that we have acknowledged more than we
-/// have.
+/// Follows the commit index that the leader has told us, if we know that our log matches
+/// the leader's up to there. The leader's word is not enough: it may have its
+/// acknowledgements from another directory, or from a newer copy of this one.
 void follow_commit(follower& self, index_t commit);
 
 /// Accepts a heartbeat and follows its commit index. The answer promises

@@ -93,8 +93,10 @@ void server_state::on(forward_waiting) {
 }
 
 void server_state::watch_machine() {
-  auto released = std::max(told_commit_,
-                           progress_->released.load(std::memory_order_relaxed));
+  auto released = progress_->released.load(std::memory_order_relaxed);
+  // The leader's word only starts the watch, since the role may ignore it.
+  if (now_ < machine_watch_.next_look() && !machine_watch_.is_stuck())
+    released = std::max(released, told_commit_);
   auto has_work = roles_.is_running() && versions_.problem().empty()
                   && (applied_index_ < released || snapshots_.is_loading()
                       || progress_->is_in_view
