@@ -22,7 +22,7 @@ struct polling_thread {
     if (polled < length)
       time = begin + length + waking;
     rule.found_work(time);
-    rule.worked(time, 1);
+    rule.worked(time, work);
     return polled;
   }
 
@@ -39,6 +39,7 @@ struct polling_thread {
   time_point time{1h};
   timespan yield = 10us;
   timespan waking = 50us;
+  size_t work = 1;
 };
 
 } // namespace
@@ -98,4 +99,19 @@ TEST_CASE("a thread polls only while that gets more work done") {
   CHECK(share_if_waking_takes(50us) > 0.96);
   CHECK(share_if_waking_takes(4us) < 0.02);
   CHECK(share_if_waking_takes(50us) > 0.96);
+}
+
+TEST_CASE("what polling gains under one load does not decide for another") {
+  polling_thread x{.waking = 0us, .work = 100};
+  x.share({80us}, 5s);
+  REQUIRE(x.share({80us}) < 0.02);
+  x.waking = 50us;
+  SUBCASE("a lighter load") {
+    x.work = 1;
+    x.share({80us}, 600ms);
+  }
+  SUBCASE("after a pause") {
+    x.pause(1s);
+  }
+  CHECK(x.share({80us}) > 0.96);
 }

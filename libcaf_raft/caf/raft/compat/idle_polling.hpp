@@ -13,15 +13,15 @@ namespace caf::raft::detail {
 ///
 /// Each round begins with two short trials, one with polling and one without. The clock
 /// decides when, so all threads of a machine try the same at a time, and each sees the
-/// gain of all.
+/// gain of all. A result holds only for the load with which it was found.
 class polling_trials {
 public:
   /// The thread has done so many pieces of work.
   void worked(time_point now, size_t amount) {
     auto slot = now.time_since_epoch() / slot_length;
-    if (auto round = slot / slots_in_round;
-        std::exchange(round_, round) != round)
-      end_round();
+    if (auto round = slot / slots_in_round; round != round_)
+      begin_round(round);
+    load_ += amount;
     if (slot % slots_in_round == with_polling)
       present_.with += amount;
     else if (slot % slots_in_round == without_polling)
@@ -56,9 +56,17 @@ private:
     size_t without = 0;
   };
 
-  void end_round() {
+  void begin_round(timespan::rep round) {
+    auto is_steady = round == round_ + 1 && load_ <= 2 * last_load_
+                     && last_load_ <= 2 * load_;
+    round_ = round;
+    last_load_ = std::exchange(load_, 0);
     auto last = std::exchange(present_, {});
-    if (last.with < least_work)
+    if (!is_steady) {
+      rounds_ = 0;
+      recent_ = {};
+    }
+    if (!is_steady || last.with < least_work)
       return;
     ++rounds_;
     recent_.with = recent_.with - recent_.with / rounds_in_mean + last.with;
@@ -68,6 +76,9 @@ private:
 
   timespan::rep round_ = 0;
   size_t rounds_ = 0;
+  /// All work of this round, and of the round before.
+  size_t load_ = 0;
+  size_t last_load_ = 0;
   amounts present_;
   amounts recent_;
 };
