@@ -40,6 +40,8 @@ struct listing {
   uint64_t limit = 0;
   /// Whether to print keys and values instead of a table.
   bool with_values = false;
+  /// That of the first page, so that all pages show one moment; zero before that page.
+  uint64_t revision = 0;
 };
 
 /// @param start The first key of the page; empty: the first one of all.
@@ -52,6 +54,8 @@ request page_request(const listing& wanted, std::string_view start,
     add_query(result, "prefix=" + percent_encoded(wanted.prefix));
   if (!start.empty())
     add_query(result, "start=" + percent_encoded(start));
+  if (wanted.revision != 0)
+    add_query(result, fmt::format("revision={}", wanted.revision));
   set_consistency(result, wanted.consistency);
   return result;
 }
@@ -99,8 +103,7 @@ std::string json_lines(const json& items) {
   return result;
 }
 
-command_result list_keys(const listing& wanted, options opts,
-                         const environment& env) {
+command_result list_keys(listing wanted, options opts, const environment& env) {
   auto* rows_of = wanted.with_values ? &value_rows : &list_rows;
   if (!opts.json && !wanted.with_values && !env.print(list_heading()))
     return {outcome::not_done};
@@ -121,6 +124,7 @@ command_result list_keys(const listing& wanted, options opts,
     if (!next || (wanted.limit != 0 && items.size() >= left))
       return {};
     left -= wanted.limit != 0 ? items.size() : 0;
+    wanted.revision = page.value("revision", uint64_t{0});
     start = std::move(*next);
   }
 }
