@@ -166,8 +166,9 @@ private:
     return false;
   }
 
-  /// Runs a transaction, and repeats it as long as the lease lasts.
+  /// Runs a transaction, and repeats it as long as the lease lasts and we may wait.
   std::optional<json> transact(const json& body) {
+    auto has_warned = false;
     while (go_on_waiting()) {
       auto done
         = ask({.method = "POST", .target = "/txn", .body = body.dump()});
@@ -177,9 +178,15 @@ private:
         end_ = done.end;
         break;
       }
+      if (env_.now() >= wait_until_) {
+        end_ = {outcome::not_done, done.end.problem};
+        break;
+      }
       // The lease is gone, as the next renewal will say.
       if (done.end.code == outcome::refused)
         renew_at_ = env_.now();
+      else if (!std::exchange(has_warned, true))
+        env_.warn("trying again: " + done.end.problem);
       env_.pause(renewal_pause);
     }
     return std::nullopt;
@@ -253,11 +260,15 @@ private:
       return false;
     watch_query wanted{.key = key, .from = after + 1, .keys_only = true};
     auto goes_on = true;
-    auto end = follow(
-      wanted, opts_, env_,
-      {.on_change = [](const json&) { return false; },
-       .on_time
-       = [&] { return goes_on = go_on_waiting() && may_wait_for(key); }});
+    // The watch may be at a member that hangs, so its silence proves nothing.
+    auto on_time = [&, first = opts_.endpoints.front()] {
+      goes_on = go_on_waiting();
+      return goes_on && env_.now() < wait_until_
+             && opts_.endpoints.front() == first;
+    };
+    auto end = follow(wanted, opts_, env_,
+                      {.on_change = [](const json&) { return false; },
+                       .on_time = on_time});
     if (end.code != outcome::done)
       env_.pause(renewal_pause);
     return goes_on;

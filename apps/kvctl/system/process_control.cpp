@@ -91,7 +91,8 @@ public:
     for (auto x : {SIGINT, SIGTERM, SIGCHLD})
       sigaddset(&awaited_, x);
     // These stay ignored if they are, as under nohup.
-    for (auto x : {SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM}) {
+    for (auto x : {SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM, SIGTSTP, SIGTTIN,
+                   SIGTTOU}) {
       struct sigaction present {};
       sigaction(x, nullptr, &present);
       if (present.sa_handler != SIG_IGN)
@@ -125,11 +126,8 @@ public:
     if (child > 0 && ::read(report[0], &error, sizeof(error)) <= 0)
       child_ = child;
     ::close(report[0]);
-    if (child_ != 0 && has_group_) {
+    if (child_ != 0 && has_group_)
       guard_ = start_guard(child_);
-      // It would stop the renewals, but not the command.
-      std::signal(SIGTSTP, SIG_IGN);
-    }
     return error;
   }
 
@@ -138,6 +136,12 @@ public:
     timespec time{.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1'000'000};
     siginfo_t info{};
     auto signal = sigtimedwait(&awaited_, &info, &time);
+    if (signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU) {
+      // Outside of a terminal's foreground, the command and the renewals go on.
+      if (!has_group_)
+        suspend(signal);
+      return {};
+    }
     if (signal > 0 && signal != SIGCHLD) {
       // A terminal has sent its signal to our whole group.
       send(signal, !has_group_ && info.si_code == SI_KERNEL ? getpgrp() : 0);
@@ -165,6 +169,26 @@ public:
   }
 
 private:
+  /// Stops kvctl until it is continued. Nobody renews the lease meanwhile, so this also
+  /// stops the processes that ignore the signal or are in other groups.
+  void suspend(int signal) const {
+    std::vector<pid_t> stopped;
+    // Until none has started another.
+    for (auto all = processes(); all != stopped; all = processes()) {
+      for (auto x : all)
+        ::kill(x, SIGSTOP);
+      stopped = all;
+    }
+    sigset_t only{};
+    sigemptyset(&only);
+    sigaddset(&only, signal);
+    std::raise(signal);
+    pthread_sigmask(SIG_UNBLOCK, &only, nullptr);
+    pthread_sigmask(SIG_BLOCK, &only, nullptr);
+    for (auto x : processes())
+      ::kill(x, SIGCONT);
+  }
+
   /// @param spared A group that has got the signal already.
   void send(int signal, pid_t spared) {
     // A command that handles these goes on.

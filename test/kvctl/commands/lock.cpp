@@ -175,6 +175,30 @@ TEST_CASE("a contender waits no longer than it was told") {
   CHECK(x.run({"lock", "--max-wait", "0", "n", "job"}) == "42||");
 }
 
+TEST_CASE("a contender says why it cannot line up, and gives up in time") {
+  lock_stage x;
+  x.serve = [&](const request& y) {
+    return y.target == "/txn" && x.now < 1h ? refusal(503) : x.answer(y);
+  };
+  x.ends_at = 2h;
+  CHECK(
+    x.run({"lock", "--max-wait", "20s", "n", "job"}).starts_with("not done|"));
+  CHECK(x.now < 30s);
+  CHECK(x.warnings.size() == 1);
+}
+
+TEST_CASE("a contender whose watch is silent looks again before it gives up") {
+  lock_stage x;
+  x.free_at = 1s;
+  x.ends_at = 4s;
+  x.serve = [&](const request& y) {
+    while (y.listen && y.listen({}))
+      x.now += 100ms;
+    return y.listen ? success() : x.answer(y);
+  };
+  CHECK(x.run({"lock", "--max-wait", "3s", "n", "job"}) == "42||");
+}
+
 TEST_CASE("a contender names the ordinary key that it waits for") {
   lock_stage x;
   x.ahead = R"({"key":"n/last-run"})";
