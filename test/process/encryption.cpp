@@ -178,10 +178,16 @@ TEST_CASE("tokens decide what clients may do, and follow their file") {
   auto write = read;
   write.method = "PUT";
   CHECK(without.send(write).status == 403);
+  auto is_refused = [&] {
+    return without.get("/health").body.find("tokens_refused")
+           != std::string::npos;
+  };
+  std::ofstream{tokens} << "a typo\n";
+  await("the finding", is_refused);
   auto other = kvnode::make_token({"other"});
   std::ofstream{tokens} << other.substr(other.find('\n') + 1);
   await("the end of the former tokens",
-        [&] { return admin.get("/kv/a").status == 401; });
+        [&] { return admin.get("/kv/a").status == 401 && !is_refused(); });
 }
 
 TEST_CASE("kvctl uses https and a token") {

@@ -14,6 +14,7 @@
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
 
+#include <caf/raft/admin/health.hpp>
 #include <caf/raft/support/repeated_task.hpp>
 
 #include <nlohmann/json.hpp>
@@ -165,7 +166,8 @@ job watch_client_files(const member_parts& member) {
     member.files.refresh({member.opts.node.log_lines, ""});
   };
   return {.state = std::make_shared<raft::repeated_task>(
-            raft::file_check_interval, look)};
+            raft::file_check_interval, look),
+          .reports = raft::admin::reporter_of(member.files)};
 }
 
 job take_backups(const member_parts& member) {

@@ -3,6 +3,7 @@
 #include "caf/raft/admin/json.hpp"
 #include "caf/raft/data/awaited_vote.hpp"
 #include "caf/raft/http/tokens.hpp"
+#include "caf/raft/support/client_credentials.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -90,6 +91,24 @@ std::optional<ailment> ailment_of(const status& member,
     if (x.health)
       x.health(member, result);
   return result;
+}
+
+reporter reporter_of(const client_files& files) {
+  auto add = [files](const status&, std::vector<finding>& to) {
+    constexpr auto advice
+      = "Correct the file before the next start. The log says what is wrong.";
+    if (files.tokens && files.tokens->is_outdated())
+      to.push_back(
+        {"tokens_refused", log_level::error,
+         "The file of tokens cannot be used, so the former tokens stay valid.",
+         advice});
+    if (files.certificate && files.certificate->is_outdated())
+      to.push_back({"certificate_refused", log_level::error,
+                    "A changed file for TLS cannot be used, so the former "
+                    "certificate, authority and revocation list stay in use.",
+                    advice});
+  };
+  return {.findings = add};
 }
 
 http_answer health_answer(const status* member, const health_check& check) {

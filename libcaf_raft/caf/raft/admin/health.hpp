@@ -18,6 +18,11 @@ bool awaits_its_vote(const status& x);
 std::optional<ailment> ailment_of(const status& member,
                                   std::span<const reporter> more = {});
 
+struct client_files;
+
+/// Reports changed tokens and certificates that cannot be used.
+reporter reporter_of(const client_files& files);
+
 /// The facts of a health check besides the status.
 struct health_check {
   std::span<const reporter> reporters{};

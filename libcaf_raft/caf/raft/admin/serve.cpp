@@ -1,6 +1,7 @@
 #include "caf/raft/admin.hpp"
 
 #include "caf/raft/admin/application_routes.hpp"
+#include "caf/raft/admin/health.hpp"
 #include "caf/raft/admin/request_router.hpp"
 #include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/credentials.hpp"
@@ -92,12 +93,13 @@ public:
                      "max_connections must be at least 1"};
     auto say = log_of(of);
     auto groups = of.groups();
-    auto routes = routes_of(cfg_, groups, say);
-    if (!routes)
-      return routes.error();
     auto files = open_client_files(cfg_.tls, cfg_.tokens, say);
     if (!files)
       return files.error();
+    cfg_.reporters.push_back(reporter_of(*files));
+    auto routes = routes_of(cfg_, groups, say);
+    if (!routes)
+      return routes.error();
     of.report_certificate({files->certificate});
     auto listener = listen_as(cfg_);
     if (!listener)

@@ -287,7 +287,9 @@ result_of<done> token_file::read(std::vector<std::string>* left_out) {
 }
 
 result_of<bool> token_file::refresh() {
-  return file_.refresh([this] { return read(nullptr); });
+  auto result = file_.refresh([this] { return read(nullptr); });
+  is_outdated_ = file_.are_refused();
+  return result;
 }
 
 } // namespace caf::raft::admin

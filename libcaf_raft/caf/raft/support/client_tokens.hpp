@@ -6,6 +6,7 @@
 #include "caf/raft/support/watched_files.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -96,12 +97,18 @@ public:
   /// `open` would refuse it or leave out a token, the former tokens stay.
   result_of<bool> refresh();
 
+  /// Whether `refresh` cannot use what is on the disk. Any thread may ask.
+  bool is_outdated() const {
+    return is_outdated_;
+  }
+
 private:
   result_of<done> read(std::vector<std::string>* left_out);
 
   std::string name_;
   std::vector<std::string> left_out_;
   watched_files file_{std::vector<std::string>{}};
+  std::atomic<bool> is_outdated_ = false;
   mutable std::mutex mutex_;
   std::shared_ptr<const token_list> tokens_;
 };

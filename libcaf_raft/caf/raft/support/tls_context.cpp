@@ -297,6 +297,7 @@ result_of<bool> tls_context::refresh() {
     auto texts = read_texts(names_, purpose_);
     return texts ? replace(*texts) : texts.error();
   });
+  is_outdated_ = files_.are_refused();
   if (!result)
     return cannot_use(
       fmt::format("cannot use {}: {}. The former certificate "

@@ -10,6 +10,7 @@
 
 #include <openssl/types.h>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <ctime>
@@ -104,6 +105,11 @@ public:
   ///          If the files cannot be used, the former certificate stays.
   result_of<bool> refresh();
 
+  /// Whether `refresh` cannot use what is on the disk. Any thread may ask.
+  bool is_outdated() const {
+    return is_outdated_;
+  }
+
   /// Calls `refresh`, and says when the certificate has changed and when it
   /// expires. Call it once in each `file_check_interval`, always from the same
   /// thread.
@@ -123,6 +129,7 @@ private:
 
   const tls_purpose purpose_;
   certificate_check problem_of_;
+  std::atomic<bool> is_outdated_ = false;
   mutable std::mutex mutex_;
   loaded present_;
 

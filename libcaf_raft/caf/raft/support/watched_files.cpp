@@ -31,11 +31,14 @@ std::string watched_files::version() const {
 result_of<bool>
 watched_files::refresh(const std::function<result_of<done>()>& use) {
   auto present = version();
-  if (present == used_)
+  if (present == used_) {
+    refusals_ = 0;
     return false;
+  }
   auto ok = use();
   if (ok) {
     used_ = present;
+    refusals_ = 0;
     return true;
   }
   if (std::exchange(refused_, present) != present)

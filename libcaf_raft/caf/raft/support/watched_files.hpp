@@ -25,6 +25,11 @@ public:
   ///          first one, somebody may still be replacing them.
   result_of<bool> refresh(const std::function<result_of<done>()>& use);
 
+  /// Whether `refresh` has reported that it cannot use the present files.
+  bool are_refused() const {
+    return refusals_ >= 2;
+  }
+
 private:
   std::string version() const;
 
