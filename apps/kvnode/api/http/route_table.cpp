@@ -4,6 +4,7 @@
 #include "kvnode/api/http/unknown_users.hpp"
 
 #include <caf/raft/http/audit.hpp>
+#include <caf/raft/http/dry_run.hpp>
 #include <caf/raft/http/failures.hpp>
 
 #include <fmt/format.h>
@@ -33,9 +34,13 @@ plan support(const kv_request& x) {
 
 route_row row_of(const kv_route& x,
                  const std::shared_ptr<const server_facts>& facts) {
-  auto handle = [facts, inner = x.handle](const routed_request& y) {
+  auto is_bare = x.path == "/";
+  auto handle = [facts, is_bare, inner = x.handle](const routed_request& y) {
     kv_request request{y, *facts};
     auto todo = unless_diverged(inner(request), *facts);
+    // With other methods, bare paths change members.
+    if (!is_bare || y.request.method == http_method::put)
+      todo = unless_dry_run(std::move(todo), y.query);
     // The store judges a command by the users at its place in the log, but it does not
     // see the session.
     if (todo.may_write && y.token != nullptr && !facts->can_judge(y.token))

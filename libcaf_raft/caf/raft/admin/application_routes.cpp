@@ -7,6 +7,7 @@
 #include "caf/raft/admin/operations.hpp"
 #include "caf/raft/admin/request_routes.hpp"
 #include "caf/raft/http/audit.hpp"
+#include "caf/raft/http/dry_run.hpp"
 #include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/request_fields.hpp"
 
@@ -269,6 +270,7 @@ routes_of(const server_settings& cfg,
   route_options result;
   result.rows = operation_routes(
     std::make_shared<operations>(operations_of(cfg, groups, say)));
+  auto common_rows = std::ssize(result.rows);
   add_catalog_routes(result.rows, groups, say);
   auto files = cfg.console;
   if (!cfg.json.empty()) {
@@ -278,6 +280,8 @@ routes_of(const server_settings& cfg,
     std::ranges::move(*rows, std::back_inserter(result.rows));
     files["json_offer.js"] = "export const offersJson = true;\n";
   }
+  std::for_each(result.rows.begin() + common_rows, result.rows.end(),
+                refuse_dry_runs);
   for (auto& x : cfg.routes) {
     if (auto problem = problem_of(x, result.rows); !problem.empty())
       return invalid_setting("the route", x.path, problem);

@@ -1,5 +1,6 @@
 #include "caf/raft/admin/member_changes.hpp"
 
+#include "caf/raft/http/dry_run.hpp"
 #include "caf/raft/http/request_fields.hpp"
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/support/plain_text.hpp"
@@ -84,6 +85,8 @@ result_of<ask_change> with_conditions(ask_change asked,
       return invalid_change("dry_run: expected true or false");
     wanted.change.dry_run = *dry_run != "false";
   }
+  if (!wanted.change.dry_run && asks_for_dry_run(query))
+    return invalid_change("the parameter for a dry run is dry_run");
   if (auto wait = query.find("wait")) {
     if (*wait != "voter")
       return invalid_change("wait: expected voter");

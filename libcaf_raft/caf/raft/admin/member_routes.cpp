@@ -4,6 +4,7 @@
 #include "caf/raft/admin/json_views.hpp"
 #include "caf/raft/admin/member_changes.hpp"
 #include "caf/raft/http/audit.hpp"
+#include "caf/raft/http/dry_run.hpp"
 #include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/request_fields.hpp"
 #include "caf/raft/support/plain_text.hpp"
@@ -111,7 +112,8 @@ std::optional<server_id> parse_new_leader(std::string_view body) {
 
 /// @param show Makes the JSON of a success.
 template <class Show>
-plan plan_action(group_request what, std::string action, Show show) {
+plan plan_action(const routed_request& from, group_request what,
+                 std::string action, Show show) {
   auto result = plan_change([what = std::move(what), show](call_channel& to) {
     to.ask(what, [&to, show](const outcome& x) {
       to.answer(x.code == errc::none
@@ -120,7 +122,7 @@ plan plan_action(group_request what, std::string action, Show show) {
     });
   });
   result.audit = audit_action(std::move(action));
-  return result;
+  return unless_dry_run(std::move(result), from.query);
 }
 
 /// In a group, a member has the id of its node, which the next free one need not be.
@@ -173,15 +175,16 @@ plan leadership_route(const routed_request& x, const operations&) {
   if (!to)
     return bad_request(R"(expected {"to":ID})");
   return plan_action(
-    ask_leadership{*to}, action_of(*to), [id = *to](const outcome&) {
+    x, ask_leadership{*to}, action_of(*to), [id = *to](const outcome&) {
       return id ? fmt::format(R"({{"leader":{}}})", id.value) : "{}";
     });
 }
 
-plan snapshot_route(const routed_request&, const operations&) {
-  return plan_action(ask_snapshot{}, "take a snapshot", [](const outcome& x) {
-    return fmt::format(R"({{"index":{}}})", x.entry.index.value);
-  });
+plan snapshot_route(const routed_request& from, const operations&) {
+  return plan_action(
+    from, ask_snapshot{}, "take a snapshot", [](const outcome& x) {
+      return fmt::format(R"({{"index":{}}})", x.entry.index.value);
+    });
 }
 
 } // namespace caf::raft::admin
