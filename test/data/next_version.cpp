@@ -1,6 +1,7 @@
 #include "caf/raft/next_version.hpp"
 
 #include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/outbox.hpp"
 #include "caf/raft/typed_machine.hpp"
 
 #include <doctest/doctest.h>
@@ -119,4 +120,18 @@ TEST_CASE("a command needs the new version if it sets a new field") {
   CHECK(needed(typed_machine<first>::encode_command(add{1})) == 1);
   CHECK(needed(program::encode_command(add_with_bonus{1})) == 1);
   CHECK(needed(program::encode_command(add_with_bonus{1, 0})) == 2);
+}
+
+TEST_CASE("a number in the answer of a later version is never cut off") {
+  auto received = [](int64_t sent) {
+    in_machine::answered<add, std::vector<int64_t>> wide{};
+    wide.answer = std::vector{sent};
+    in_machine::answered<add, std::vector<int32_t>> narrow{};
+    REQUIRE(codec<decltype(narrow)>::decode(codec<decltype(wide)>::encode(wide),
+                                            narrow));
+    return narrow.answer;
+  };
+  CHECK(received(-7) == std::vector<int32_t>{-7});
+  CHECK_FALSE(received(5'000'000'000));
+  CHECK_FALSE(received(-5'000'000'000));
 }

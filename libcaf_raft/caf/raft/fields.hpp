@@ -220,6 +220,11 @@ public:
     return ok_;
   }
 
+  /// Returns whether a number did not fit into its member.
+  bool has_narrowed() const {
+    return has_narrowed_;
+  }
+
   /// Returns whether everything was read, also in each nested record.
   bool at_end() const {
     return nothing_left() && !skipped_;
@@ -241,8 +246,7 @@ private:
       if (auto* from = take(1))
         x = *from != std::byte{0};
     } else if constexpr (kind == field_kind::number) {
-      if (uint64_t from = 0; word(from))
-        x = static_cast<T>(from);
+      get_number(x);
     } else if constexpr (kind == field_kind::floating) {
       if (uint64_t from = 0; word(from) && !detail::from_ieee(from, x))
         fail();
@@ -263,6 +267,17 @@ private:
     } else if constexpr (kind == field_kind::record) {
       get_record(x);
     }
+  }
+
+  template <class T>
+  void get_number(T& x) {
+    uint64_t from = 0;
+    if (!word(from))
+      return;
+    x = static_cast<T>(from);
+    // These have a sign on some processors only.
+    if constexpr (!std::is_same_v<T, char> && !std::is_same_v<T, wchar_t>)
+      has_narrowed_ = has_narrowed_ || static_cast<uint64_t>(x) != from;
   }
 
   void fail() {
@@ -432,6 +447,7 @@ private:
   /// outside of records.
   size_t records_left_ = SIZE_MAX;
   bool ok_ = true;
+  bool has_narrowed_ = false;
   bool skipped_ = false;
   detail::type_lister<field_reader>* lister_ = nullptr;
   bytes_view listed_;

@@ -164,7 +164,7 @@ struct codec<in_machine::answered<Message, Answer>> {
     x.by = std::move(found.receiver);
     // The answer of another program must not stop this group.
     if (!found.answer || !detail::is_decoded([&] {
-          return codec<Answer>::decode(*found.answer, x.answer.emplace());
+          return detail::read_answer(*found.answer, x.answer.emplace());
         }))
       x.answer.reset();
     return true;

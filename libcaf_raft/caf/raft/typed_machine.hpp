@@ -47,6 +47,19 @@ concept uses_fields = requires {
 
 namespace detail {
 
+/// An answer may come from a later version. Its new fields are left out, but a number that
+/// is too large makes this fail.
+template <class Answer>
+bool read_answer(bytes_view from, Answer& x) {
+  if constexpr (uses_fields<codec<Answer>>) {
+    field_reader in{from, is_record<Answer>()};
+    in(x);
+    return in.ok() && !in.has_narrowed();
+  } else {
+    return codec<Answer>::decode(from, x);
+  }
+}
+
 /// Adds a command, query or answer to a section, under the name of the request.
 template <class T, class Request = T>
 void describe_encoded(type_tree& section) {

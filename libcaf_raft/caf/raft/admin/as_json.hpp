@@ -21,7 +21,7 @@ bytes request_from_json(const admin::json_input& in) {
 template <class Answer>
 void answer_to_json(bytes_view from, const admin::json_output& out) {
   Answer x{};
-  if (!codec<Answer>::decode(from, x))
+  if (!detail::read_answer(from, x))
     out.place.fail("this program cannot decode it");
   admin::write_json(out, x);
 }

@@ -221,6 +221,7 @@ private:
   struct answer_of {
     decltype(request_type::decode) decode;
     bool with_stamp = false;
+    bool is_of_command = false;
   };
 
   using any_delivery
@@ -248,7 +249,7 @@ private:
     if (type == nullptr)
       return false;
     submit request{.payload = type->encode(value)};
-    answer_of answer{type->decode};
+    answer_of answer{.decode = type->decode, .is_of_command = true};
     if (!requests_.can_decode_command(request.payload))
       self_->make_response_promise().deliver(make_group_error(
         errc::invalid_argument, "the command was not sent: its codec cannot "
@@ -327,6 +328,11 @@ private:
           return !answer.empty();
         }))
       to.deliver(std::move(answer));
+    else if (how.is_of_command)
+      // Callers take other codes to mean that nothing was done.
+      to.deliver(make_group_error(
+        errc::outcome_unknown,
+        "the command was applied, but its answer cannot be decoded"));
     else
       to.deliver(
         make_group_error(errc::invalid_argument,

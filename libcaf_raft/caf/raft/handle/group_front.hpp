@@ -57,7 +57,7 @@ bytes encode_any_query(const void* x) {
 template <class Answer>
 caf::message decode_answer(bytes_view from, const read_as::stamp* stamp) {
   Answer value{};
-  if (!codec<Answer>::decode(from, value))
+  if (!detail::read_answer(from, value))
     return {};
   return stamp ? detail::message_with(std::move(value), *stamp)
                : detail::message_with(std::move(value));
