@@ -2,6 +2,7 @@
 
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/outbox.hpp"
+#include "caf/raft/timers.hpp"
 #include "caf/raft/typed_machine.hpp"
 
 #include <doctest/doctest.h>
@@ -134,4 +135,43 @@ TEST_CASE("a number in the answer of a later version is never cut off") {
   CHECK(received(-7) == std::vector<int32_t>{-7});
   CHECK_FALSE(received(5'000'000'000));
   CHECK_FALSE(received(-5'000'000'000));
+}
+
+namespace {
+
+struct reminder_v1 {
+  using commands = list<add>;
+  using queries = list<>;
+  static constexpr bool snapshots = true;
+
+  bool apply(const entry_info& entry, add x) {
+    timers.at(entry.time, x);
+    return true;
+  }
+
+  in_machine::timers<reminder_v1> timers;
+};
+
+struct reminder : in_machine::next_version<reminder_v1, list<reset>> {
+  using reminder_v1::apply;
+
+  bool apply(const entry_info& entry, reset x) {
+    timers.at<reminder>(entry.time, x);
+    return true;
+  }
+};
+
+} // namespace
+
+TEST_CASE("inherited and new commands share the timers of a next version") {
+  using machine = typed_machine<reminder>;
+  machine it;
+  entry_info entry;
+  it.apply_entry(entry, machine::encode_command(add{}));
+  entry.version = 2;
+  it.upgrade_state(entry);
+  it.enter_version(2);
+  it.apply_entry(entry, machine::encode_command(add{}));
+  it.apply_entry(entry, machine::encode_command(reset{}));
+  CHECK(it.table_of_timers()->size() == 3);
 }

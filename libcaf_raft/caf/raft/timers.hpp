@@ -38,6 +38,17 @@ public:
     return timer_table::when_gone(client, encode(command));
   }
 
+  /// For a later version that inherits these timers, and has further commands.
+  template <std::derived_from<Machine> Version, class C>
+  timer_key at(wall_time due, const C& command) {
+    return timer_table::at(due, timers<Version>::encode(command));
+  }
+
+  template <std::derived_from<Machine> Version, class C>
+  timer_key when_gone(as_client::session_id client, const C& command) {
+    return timer_table::when_gone(client, timers<Version>::encode(command));
+  }
+
   /// Returns a command as `set` takes it.
   template <class C>
   static bytes encode(const C& command) {

@@ -15,6 +15,19 @@ concept has_timers = requires(Machine& x) {
   { std::addressof(x.timers) } -> std::convertible_to<in_machine::timer_table*>;
 };
 
+/// For a version that is derived from a previous one with timers.
+template <class Machine>
+concept inherits_timers = has_previous<Machine> && std::derived_from<
+  Machine, previous_of<Machine>> && has_timers<previous_of<Machine>>;
+
+/// Only a warning, since this works if no inherited function uses the timers.
+template <class Machine>
+[[deprecated("this version hides the timers that it inherits, so these never "
+             "fire: remove its own member timers")]] void
+warn_of_hidden_timers(Machine&) {
+  // nop
+}
+
 /// Returns the timers of a typed machine; null if it has none.
 template <class Machine>
 in_machine::timer_table* timers_of(Machine& machine) {
@@ -31,11 +44,16 @@ in_machine::timer_table* timers_of(Machine& machine) {
     std::apply(check, detail::tied_members(machine));
   }
   if constexpr (has_timers<Machine>) {
+    using owner = typename decltype(machine.timers)::machine;
     static_assert(
-      std::is_same_v<typename decltype(machine.timers)::machine::commands,
-                     typename Machine::commands>,
+      std::is_same_v<
+        typename owner::commands,
+        typename Machine::
+          commands> || (inherits_timers<Machine> && std::derived_from<Machine, owner>),
       "the timers of a state machine have the type "
       "caf::raft::in_machine::timers<its_class>");
+    if constexpr (inherits_timers<Machine> && std::is_same_v<owner, Machine>)
+      detail::warn_of_hidden_timers(machine);
     return &machine.timers;
   } else {
     return nullptr;
