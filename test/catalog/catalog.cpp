@@ -180,6 +180,17 @@ struct blocked_view : typed_machine<counter> {
 
 } // namespace
 
+TEST_CASE_FIXTURE(cluster, "members that were told to leave start again") {
+  start({1, 2, 3});
+  until_done(at[1], in_catalog::create{"a"});
+  for (uint64_t id : {1, 2, 3}) {
+    REQUIRE(eventually([&] { return count(id, "a", 0) == 0; }));
+    CHECK(ask(until_done(at[id], in_catalog::open{"a"}), leave{}));
+  }
+  for (uint64_t id : {1, 2, 3})
+    CHECK(eventually([&] { return count(id, "a", 0) == 0; }));
+}
+
 TEST_CASE_FIXTURE(cluster, "a group is removed with its data, also at a node "
                            "that was down, while another one runs") {
   start({1, 2, 3});

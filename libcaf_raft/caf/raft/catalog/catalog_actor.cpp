@@ -175,6 +175,7 @@ public:
   }
 
   void on(const machine_changed& x) {
+    members_.restart_if_ended(x.group);
     duties_.on(x);
   }
 

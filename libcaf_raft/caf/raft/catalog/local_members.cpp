@@ -5,6 +5,7 @@
 #include "caf/raft/core/quorum.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
+#include "caf/raft/running_groups.hpp"
 
 #include <fmt/format.h>
 
@@ -191,6 +192,12 @@ task<> local_members::start(record x) {
   post_self(self, machine_changed{x.id});
   if (result) {
     own.member = running{*result, x.name, order.setup.joined, details.mended};
+    result->member->attach_functor(
+      [id = x.id, to = self->address()](const error& why) {
+        if (!why)
+          post_from_outside(actor_cast<catalog_listener>(to),
+                            machine_changed{id});
+      });
     post(self, router_, group_published{x.id, result->front, false, x.name});
     tell_watchers(start_event(order.group, *result));
   } else if (listed_here(x.id, x.name) != nullptr) {
@@ -304,6 +311,13 @@ task<> local_members::end(group_id id, bool keeps_data, bool is_removed) {
   auto limit = is_removed ? timespan{}
                           : catalog_.node.cfg.groups.election_timeout;
   post(self, member, stop_group{limit, {}});
+}
+
+void local_members::restart_if_ended(group_id id) {
+  auto* own = find(id);
+  if (own != nullptr && own->member->getf(abstract_actor::is_terminated_flag)
+      && !is_stopped_ && !catalog_.node.running->is_stopping())
+    end(id, true, false);
 }
 
 bool local_members::is_late_at(group_id id, time_point due) const {

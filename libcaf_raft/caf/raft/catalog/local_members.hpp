@@ -70,6 +70,9 @@ public:
     return local(id).use;
   }
 
+  /// For a member that the application has ended with `leave`: the catalog still counts on it.
+  void restart_if_ended(group_id id);
+
   /// The actors of a member have ended.
   task<> ended(group_id id);
 
