@@ -230,6 +230,26 @@ TEST_CASE_FIXTURE(client_fixture, "a session lives as long as its owner") {
   CHECK(sent() == "");
 }
 
+TEST_CASE_FIXTURE(client_fixture, "only a refusal ends the attempts to close") {
+  call([](client& x, auto id) { x.request(id, open_session{1h}); });
+  answer("open", errc::none, 7);
+  auto id = call(
+    [](client& x, auto y) { x.request(y, close_session{session_id{7}}); });
+  SUBCASE("an outage") {
+    run_for(1min);
+    for (auto& x : member.take<submit>())
+      tell(front, outcome{x.id, errc::no_leader});
+    CHECK(outcomes.at(id).code == errc::no_leader);
+    answer("close 7", errc::none, 8);
+  }
+  SUBCASE("a refusal") {
+    answer("close 7", errc::rejected);
+    CHECK(outcomes.at(id).code == errc::rejected);
+  }
+  run_for(1min);
+  CHECK(sent() == "");
+}
+
 TEST_CASE_FIXTURE(client_fixture, "an owner does not close a session again") {
   net::collector<wake> owner{sys.system()};
   call([&](client& x, auto id) {

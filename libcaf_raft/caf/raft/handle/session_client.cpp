@@ -64,7 +64,8 @@ public:
     auto& x = add(id, op::close_session{msg.session}, timespan{});
     if (is_of_former_group(msg.session))
       return refuse(x, errc::session_ended, replaced_text);
-    sessions_.erase(msg.session);
+    if (auto found = sessions_.extract(msg.session))
+      x.time_to_live = renewals_in_life * found.mapped().renew_every;
     insist(x);
   }
 
@@ -176,6 +177,8 @@ private:
   /// A member that stops waits no longer for the end of the handle's session.
   static constexpr timespan time_to_close = std::chrono::milliseconds(200);
 
+  static constexpr int renewals_in_life = 3;
+
   static constexpr uint64_t max_after_doubt = 1024;
 
   static constexpr size_t max_spare = 1024;
@@ -201,6 +204,9 @@ private:
     actor_addr owner{};
     /// Its attempts went to a group that was replaced since. It gets no further ones.
     bool is_at_former_group = false;
+    /// Of the session that it closes. If the call runs out of time, the client goes on
+    /// trying for this long, since others may wait for the session's locks.
+    timespan time_to_live{};
   };
 
   /// A session that this client has opened.
@@ -244,7 +250,7 @@ private:
 
   /// Sends an operation that is repeated even if the group is overloaded.
   void insist(call& x) {
-    x.tries.is_doubtful = true;
+    x.tries.insists = true;
     send(x);
   }
 
@@ -416,7 +422,7 @@ private:
 
   void opened(session_id id, timespan time_to_live, const actor_addr& owner) {
     last_used_ = std::max(last_used_, id);
-    auto every = std::max(time_to_live / 3, pause);
+    auto every = std::max(time_to_live / renewals_in_life, pause);
     auto& x = sessions_[id] = {.renew_every = every, .renew_at = now_ + every};
     x.token = std::make_shared<bool>();
     wake_by(now_ + every);
@@ -490,6 +496,10 @@ private:
     } else if (auto* renew = std::get_if<op::renew_session>(&x.what)) {
       if (result.code == errc::session_ended)
         sessions_.erase(renew->session);
+    } else if (x.time_to_live > timespan{} && !x.tries.is_decided
+               && x.tries.code != errc::session_ended
+               && now_ + pause >= x.deadline && !is_stopped_) {
+      insist(add(++*env_.last_id, x.what, x.time_to_live));
     }
     env_.finish(result);
     x.owner = nullptr;

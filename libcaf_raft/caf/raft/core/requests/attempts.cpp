@@ -32,7 +32,8 @@ next_attempt note_outcome(attempts& x, errc code, bool has_entry,
     case errc::overloaded:
     case errc::no_space:
       // Without a doubt, it is for the application to back off.
-      return x.is_doubtful ? next_attempt::same : next_attempt::none;
+      return x.is_doubtful || x.insists ? next_attempt::same
+                                        : next_attempt::none;
     default:
       return next_attempt::none;
   }

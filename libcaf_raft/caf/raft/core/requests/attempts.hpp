@@ -23,6 +23,8 @@ struct attempts {
   bool is_plain = false;
   /// The code of the last outcome.
   errc code = errc::no_leader;
+  /// It is repeated even if the group is overloaded.
+  bool insists = false;
 };
 
 enum class next_attempt : uint8_t {
