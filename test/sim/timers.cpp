@@ -232,6 +232,21 @@ TEST_CASE_FIXTURE(alarm_fixture, "a timer follows a wall clock that is set") {
   CHECK(have_rung(2, 50ms));
 }
 
+TEST_CASE("each member warns once when the replicated time stands still") {
+  size_t warnings = 0;
+  auto cfg = alarm_fixture::settings_for(1);
+  cfg.log = [&](log_level, std::string_view text) {
+    warnings += text.find("stands still") != std::string::npos ? 1 : 0;
+  };
+  alarm_fixture it{cfg};
+  for (auto by : {1h, -1h, 0h}) {
+    it.sim.move_date(it.leader, by);
+    it.apply(wind{1s});
+    it.sim.run_for(1s);
+    CHECK(warnings == (by == 1h ? 0 : 3));
+  }
+}
+
 TEST_CASE_FIXTURE(alarm_fixture,
                   "a refused timer is tried again, without haste") {
   apply(wind{2s});

@@ -284,7 +284,7 @@ void applier_state::apply(const entry& entry, entries_applied& report) {
   if (!env_.skipped.empty())
     note_skipped(entry, result);
   if (auto time = entry.time())
-    time_ = std::max(time_, *time);
+    advance_time(*time);
   if (entry.kind() == entry_kind::configuration)
     members_ = {entry.index(), entry.configuration()};
   applied_ = entry.id();

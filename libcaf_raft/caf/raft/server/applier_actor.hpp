@@ -115,6 +115,7 @@ private:
 
   // -- timers -----------------------------------------------------------------
 
+  void advance_time(wall_time of_leader);
   std::optional<wall_time> next_due();
   void session_ended(as_client::session_id id);
   void apply(const op::tick& x, operation_call& call);
@@ -191,6 +192,7 @@ private:
   wall_time time_{};
   /// The last `next_due` that the server was told.
   std::optional<wall_time> told_due_;
+  bool has_warned_of_time_ = false;
   bool has_warned_of_timer_ = false;
   /// The last entry of the log at the start.
   entry_id log_end_;

@@ -4,6 +4,8 @@
 #include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/timer_table.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -118,6 +120,21 @@ void applier_state::apply(const op::settle& x, operation_call& call) {
 
 // Time as an input: the applier says what is due, the leader's server proposes it
 // (server_proposals.cpp), and the applier of each member checks it again.
+
+void applier_state::advance_time(wall_time of_leader) {
+  constexpr auto tolerance = std::chrono::seconds(10);
+  if (of_leader >= time_) {
+    time_ = of_leader;
+    has_warned_of_time_ = false;
+  } else if (!has_warned_of_time_ && of_leader < time_ - tolerance) {
+    has_warned_of_time_ = true;
+    env_.say.warning(
+      fmt::format("the log has a time that is {} s earlier than one before it. "
+                  "For that long, the replicated time stands still, and timers "
+                  "and sessions wait. Check the clocks of all members",
+                  (time_ - of_leader) / std::chrono::seconds(1)));
+  }
+}
 
 /// Returns the time at which the leader has something to propose, if there is one.
 std::optional<wall_time> applier_state::next_due() {
