@@ -2,6 +2,8 @@
 
 #include "process/support/testing.hpp"
 
+#include <filesystem>
+
 using namespace harness;
 
 TEST_CASE("no acknowledged write is lost when all members are killed") {
@@ -122,4 +124,39 @@ TEST_CASE("member 1 does not bootstrap again after it lost its directory") {
   for (size_t id = 2; id <= 3; ++id)
     CHECK(read_until_answered(servers, id, "a").body == "b");
   CHECK(servers.status(1).value().at("role") != "leader");
+}
+
+TEST_CASE("a directory that was found to be an old copy never starts again") {
+  namespace fs = std::filesystem;
+  // Only the leader that has got the acknowledgement can tell, so it has to stay.
+  cluster servers{{.members = 2, .joining = 1}};
+  servers.start(1);
+  servers.await_leader();
+  json learner{{"address",
+                "127.0.0.1:" + std::to_string(servers.announced_port(2))},
+               {"voter", false}};
+  REQUIRE(servers.client(1).post("/members", learner.dump()).status == 200);
+  servers.start(2);
+  servers.await_equal();
+  servers.stop(2);
+  auto directory = servers.data_dir(2);
+  fs::copy(directory, directory + ".copy", fs::copy_options::recursive);
+  servers.start(2);
+  REQUIRE(servers.client(1).put("/kv/a", "b").status == 204);
+  auto last = servers.status(1).value().at("last_index");
+  await("the acknowledgement", [&] {
+    return servers.status(1).value().at("peers").at(0).at("match_index")
+           >= last;
+  });
+  servers.kill(2);
+  fs::remove_all(directory);
+  fs::rename(directory + ".copy", directory);
+  auto fails = [&] {
+    auto end = process{servers.command_of(2)}.wait(seconds(60));
+    return end && end->code == 1;
+  };
+  REQUIRE(fails());
+  servers.kill(1);
+  CHECK(fails());
+  CHECK(servers.log_of(2).find("OUTDATED says") != std::string::npos);
 }

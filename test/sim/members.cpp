@@ -84,6 +84,9 @@ TEST_CASE("a copy of a former leader's directory applies no replaced entry") {
   CHECK(shown.applied_index <= copy.last_index() - 30);
   CHECK_FALSE(shown.waiting_for.empty());
   CHECK_FALSE(shown.symptoms.is_machine_stuck);
+  it.write();
+  REQUIRE(sim.run_until([&] { return !it.failures.empty(); }, 10s));
+  CHECK(it.failures.front().find("an old copy") != std::string::npos);
 }
 
 TEST_CASE("an old copy of a directory is detected, and its member ends") {

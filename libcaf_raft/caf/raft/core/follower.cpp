@@ -184,7 +184,7 @@ void on_leader_message(follower& self, const member_identity& from,
   if (self.leader_tenure != leader_tenure) {
     self.leader_tenure = leader_tenure;
     self.accepted = index_t{};
-    self.acknowledged = index_t{};
+    self.acknowledged = self.credited = index_t{};
     self.owes_answer = false;
     self.untaken.reset();
   }
@@ -255,6 +255,8 @@ heartbeat_result on_heartbeat(follower& self, const heartbeat& msg,
   CAF_RAFT_ASSERT(msg.term == self.state.term);
   on_leader_message(self, msg.from, msg.tenure, now);
   follow_commit(self, msg.commit);
+  if (msg.incarnation == self.state.me.incarnation)
+    self.credited = msg.acknowledged;
   self.sleeps = msg.sleeps;
   return {.from = self.state.me,
           .term = self.state.term,
@@ -269,6 +271,11 @@ heartbeat_result on_heartbeat(follower& self, const heartbeat& msg,
 bool lacks_acknowledged(const follower& self, const heartbeat& msg) {
   return msg.incarnation == self.state.me.incarnation
          && msg.acknowledged > self.state.log.last_index();
+}
+
+bool lacks_acknowledged(const follower& self, const append_entries& msg) {
+  return msg.tenure == self.leader_tenure && msg.prev.index <= self.credited
+         && !match(self.state.log, msg).matches;
 }
 
 void on_commit_notice(follower& self, const commit_notice& msg) {

@@ -49,6 +49,8 @@ struct follower {
   bool sleeps = false;
   /// This node takes no leadership that another member can take.
   bool drains = false;
+  /// Up to here we have acknowledged its entries, says the current leader.
+  index_t credited{};
 };
 
 /// Starts a followership. It begins without a leader, even if the previous role
@@ -164,6 +166,9 @@ heartbeat_result on_heartbeat(follower& self, const heartbeat& msg,
 /// restored, or the disk lost data that it had stored. Such a member must stop:
 /// it would be counted for entries that it does not have.
 bool lacks_acknowledged(const follower& self, const heartbeat& msg);
+
+/// The same for a log that is long enough, but has other entries.
+bool lacks_acknowledged(const follower& self, const append_entries& msg);
 
 /// Advances the commit index as a heartbeat does.
 void on_commit_notice(follower& self, const commit_notice& msg);

@@ -6,8 +6,10 @@
 #include "caf/raft/node/node_impl.hpp"
 #include "caf/raft/node/repair.hpp"
 #include "caf/raft/offline/stored_codec.hpp"
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
+#include "caf/raft/storage/storage_error.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/wire/founding_codec.hpp"
 
@@ -126,6 +128,12 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
         return with_option_names(problem.empty() ? otherwise : problem, names);
       };
   result.server.removed = cfg.on_removed;
+  result.server.bar_directory = [say,
+                                 path = cfg.data_dir](const std::string& why) {
+    if (auto ok = storage::guarded([&] { storage::mark_outdated(path, why); });
+        !ok)
+      say.error(ok.error().text);
+  };
   result.server.fatal = [say, has_log = cfg.log || cfg.log_lines,
                          die = cfg.on_fatal](const failure& error) {
     auto text = "this member must stop: " + error.text;

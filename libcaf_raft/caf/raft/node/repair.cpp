@@ -95,6 +95,8 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
       throw storage::unusable(
         "a restore or a recovery into it has not finished. Repeat that");
     auto repairs = storage::finish_setting_aside(path, storage::before_repair);
+    if (auto reason = storage::why_outdated(path))
+      throw storage::unusable(*reason);
     if (!storage::has_member_data(path))
       return repairs;
     auto is_set_aside = cfg.repair && needs_repair(cfg, say);

@@ -28,6 +28,9 @@ public:
   // -- the leader's messages --------------------------------------------------
 
   void on(const append_entries& msg) {
+    if (core::lacks_acknowledged(follower_, msg))
+      return notify_server(
+        log_too_old{follower_.state.log.last_index(), follower_.credited});
     auto outcome = core::on_append(follower_, msg, now(), writes().room());
     if (outcome.write)
       store(std::move(*outcome.write));

@@ -149,14 +149,18 @@ void server_state::on(const members_known& msg) {
 void server_state::on(const log_too_old& msg) {
   if (std::exchange(log_too_old_reported_, true))
     return;
-  env_.fatal(
-    {errc::storage_failed,
-     "the log ends at entry " + to_string(msg.last)
-       + ", but this member has acknowledged entries up to "
-       + to_string(msg.acknowledged)
-       + " to the leader: an old copy of its directory was restored, or "
-         "its disk has lost durable data. Remove the directory and "
-         "restart the member: the cluster readmits it"});
+  auto text
+    = "this member has acknowledged entries up to "
+      + to_string(msg.acknowledged)
+      + " to the leader, but some are not in its log, which ends at entry "
+      + to_string(msg.last)
+      + ": an old copy of its directory was restored, or "
+        "its disk has lost durable data. Move the directory aside and "
+        "restart the member: the cluster readmits it";
+  // Only this leader knows of the loss. Without it, the next process would vote.
+  if (env_.bar_directory)
+    env_.bar_directory(text);
+  env_.fatal({errc::storage_failed, text});
 }
 
 // -- removal ------------------------------------------------------------------

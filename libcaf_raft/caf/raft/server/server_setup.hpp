@@ -86,6 +86,8 @@ struct server_setup : catalog_setup {
   /// The node may store a restored state when its cluster forms. The directory has no data
   /// of the group until then.
   bool awaits_first_state = false;
+  /// Keeps later processes from using the directory, for this reason; may be null.
+  std::function<void(const std::string&)> bar_directory{};
 
   /// Logs an error with which this member cannot go on, and reports it.
   void fail(const failure& reason) const {

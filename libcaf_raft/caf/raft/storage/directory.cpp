@@ -61,6 +61,7 @@ dev_t device_of(const fs::path& path) {
 }
 
 constexpr auto distrust_file = "DAMAGED";
+constexpr auto outdated_file = "OUTDATED";
 
 /// Has the files while they are being set aside.
 constexpr auto unfinished_folder = "/damaged.new";
@@ -73,11 +74,28 @@ std::vector<std::string> data_files(const std::string& directory) {
     if (x.path().extension() == ".types"
         || x.path().filename() == member_note_name)
       result.push_back(x.path().filename());
-  for (auto* name :
-       {distrust_file, in_machine::state_folder, "snapshots", "journal", "log"})
+  for (auto* name : {distrust_file, outdated_file, in_machine::state_folder,
+                     "snapshots", "journal", "log"})
     if (fs::exists(fs::path{directory} / name))
       result.emplace_back(name);
   return result;
+}
+
+void write_mark(const std::string& directory, const char* name,
+                const std::string& reason) {
+  auto to = file::open(fs::path{directory} / name,
+                       O_WRONLY | O_CREAT | O_TRUNC);
+  sync_directory(directory);
+  to.write_at(0, as_bytes(reason));
+  to.flush();
+}
+
+std::optional<std::string> read_mark(const std::string& directory,
+                                     const char* name) {
+  auto path = fs::path{directory} / name;
+  if (!fs::exists(path))
+    return std::nullopt;
+  return path.string() + " says: " + read_whole(path).substr(0, 4096);
 }
 
 std::string folder_in(const std::string& directory,
@@ -198,18 +216,19 @@ bool has_member_data(const std::string& directory) {
 }
 
 void write_distrust(const std::string& directory, const std::string& reason) {
-  auto to = file::open(fs::path{directory} / distrust_file,
-                       O_WRONLY | O_CREAT | O_TRUNC);
-  sync_directory(directory);
-  to.write_at(0, as_bytes(reason));
-  to.flush();
+  write_mark(directory, distrust_file, reason);
 }
 
 std::optional<std::string> read_distrust(const std::string& directory) {
-  auto path = fs::path{directory} / distrust_file;
-  if (!fs::exists(path))
-    return std::nullopt;
-  return path.string() + " says: " + read_whole(path).substr(0, 4096);
+  return read_mark(directory, distrust_file);
+}
+
+void mark_outdated(const std::string& directory, const std::string& reason) {
+  write_mark(directory, outdated_file, reason);
+}
+
+std::optional<std::string> why_outdated(const std::string& directory) {
+  return read_mark(directory, outdated_file);
 }
 
 void move_files(const std::vector<std::string>& names, const std::string& from,

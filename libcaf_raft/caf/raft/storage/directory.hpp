@@ -81,6 +81,13 @@ void write_distrust(const std::string& directory, const std::string& reason);
 /// Returns the reason of `write_distrust`, if that was called. Throws.
 std::optional<std::string> read_distrust(const std::string& directory);
 
+/// Notes that the log lacks entries which the member has acknowledged. Unlike damage, this is
+/// never repaired automatically, since the right directory may still exist. Throws.
+void mark_outdated(const std::string& directory, const std::string& reason);
+
+/// Returns the reason of `mark_outdated`, if that was called. Throws.
+std::optional<std::string> why_outdated(const std::string& directory);
+
 /// Numbered folders within a data directory that hold its former data.
 struct aside_folders {
   /// Their names without the number.

@@ -505,6 +505,8 @@ examination examine(const std::string& directory,
   found.read_snapshots();
   found.read_journal();
   auto reason = read_distrust(directory);
+  if (!reason)
+    reason = why_outdated(directory);
   found.may_lack_more = reason || !found.damage.empty();
   found.read_logs(done);
   if (found.damage.empty())
