@@ -1,4 +1,5 @@
 #include "caf/raft/detail/whole_state.hpp"
+#include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/testing/machine_probe.hpp"
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/swarm_faults.hpp"
@@ -406,4 +407,49 @@ TEST_CASE("a store refuses keys that LMDB cannot have") {
   CHECK_FALSE(store.apply(index_t{3}, example::erase{""}));
   CHECK(store.apply(index_t{4}, example::append{std::string(511, 'k'), ""})
         == 0u);
+}
+
+namespace {
+
+/// Has three entries, each of which appends its index to the key `k`.
+struct stopped_journal_store : offline::stopped_member {
+  result_of<done>
+  read_log(group_id, index_t first,
+           const std::function<bool(const entry&)>& each) override {
+    for (auto i = first; i <= index_t{3}; ++i)
+      each(entry::make(
+        i, term_t{1}, entry_kind::command,
+        machine::encode_command(example::append{"k", to_string(i)})));
+    return done{};
+  }
+
+  result_of<done>
+  read_snapshot(group_id,
+                const std::function<void(bytes_view)>& each) override {
+    each(as_bytes(with_checkpoint.empty() ? "1 k 1\n" : "1"));
+    return done{};
+  }
+};
+
+} // namespace
+
+TEST_CASE("a recovery takes a member's database, but not that of a trial") {
+  stopped_journal_store member;
+  offline::stored_group stored;
+  stored.last = {term_t{1}, index_t{3}};
+  stored.snapshot = {term_t{1}, index_t{1}};
+  SUBCASE("without a snapshot") {
+    stored.snapshot = {};
+  }
+  SUBCASE("with a whole snapshot") {
+    // nop
+  }
+  SUBCASE("with a checkpoint") {
+    member.with_checkpoint.insert(stored.group);
+  }
+  journal file{"1 k 1\n2 k 2\n"};
+  offline::replay(member, stored, open_journal(file), {});
+  CHECK(file.lines == "1 k 1\n2 k 2\n3 k 3\n");
+  file.lines += "200000000000000 k trial\n";
+  CHECK_THROWS(offline::replay(member, stored, open_journal(file), {}));
 }

@@ -20,8 +20,25 @@ public:
     // nop
   }
 
-  task<result_of<done>> copy_snapshot(group_actor from) {
-    snapshot_request wanted{.at_least = index_t{}};
+  /// @param first The first entry in the member's log.
+  task<result_of<done>> copy(group_actor from, index_t first) {
+    auto ok = co_await copy_snapshot(from, {});
+    // The log begins after a checkpoint, so the member has to take a whole snapshot.
+    if (ok && kept.last.index + 1 < first)
+      ok = co_await copy_snapshot(from, first - 1);
+    if (!ok)
+      co_return ok;
+    if (kept.last.index + 1 < first)
+      co_return failure{errc::rejected,
+                        "the member has not taken a snapshot in time. If it "
+                        "has had no leader since its start, it may be unable "
+                        "to: then stop the node, and salvage its directory"};
+    co_return co_await copy_log(from);
+  }
+
+  task<result_of<done>> copy_snapshot(group_actor from, index_t at_least) {
+    content_.clear();
+    snapshot_request wanted{.at_least = at_least};
     for (; !wanted.of || wanted.number < wanted.of->parts(); ++wanted.number) {
       auto part = co_await fetch_snapshot_part(self, from, wanted);
       if (!part && part.error().code == errc::storage_failed)
@@ -187,9 +204,7 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   auto copy = std::make_shared<copied_member>(self);
   copy->cluster = own->cluster;
   copy->kept.group = x.id;
-  ok = co_await copy->copy_snapshot(member);
-  if (ok)
-    ok = co_await copy->copy_log(member);
+  ok = co_await copy->copy(member, own->first_index);
   if (!ok)
     co_return ok.error();
   auto health = judge_group(catalog_.state, x);

@@ -176,11 +176,15 @@ private:
                            bool is_repeated) {
     auto& owner = *survivors_[from.position];
     auto machine = make_({group.name, group.id, {owner.id}});
-    // A machine with a disk of its own has kept what the last attempt has applied.
-    if (is_repeated && machine->applied_index())
+    auto applied = machine->applied_index();
+    // A machine with a disk of its own has kept what the last attempt has applied. After a
+    // checkpoint, it cannot begin anew.
+    auto goes_on = owner.with_checkpoint.contains(group.id)
+                   && applied <= from.data.last.index;
+    if (is_repeated && applied && !goes_on)
       machine = make_({group.name, group_id{spare_id_--}, {owner.id}});
-    has_met_used_machine_ = has_met_used_machine_
-                            || (!is_repeated && machine->applied_index());
+    if (!is_repeated && applied && machine->own_checkpoints() == nullptr)
+      has_met_used_machine_ = true;
     offline::check_stored_types(directories_[from.position], group.id,
                                 *machine);
     return offline::parts_of(

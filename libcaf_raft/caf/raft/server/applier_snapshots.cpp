@@ -25,6 +25,10 @@ constexpr size_t max_waiting_chunks = 4;
 /// How many chunks are requested ahead while a snapshot is loaded.
 constexpr uint64_t max_asked_chunks = 4;
 
+/// A database may have committed entries that its log has lost in a crash. A cluster that is
+/// begun later is much further ahead (`offline::first_entry`).
+constexpr uint64_t max_lead_of_database = 100'000;
+
 /// Removes one chunk from the front, or all bytes if there are no more than
 /// that.
 chunk_ptr take_chunk(bytes& from) {
@@ -167,7 +171,10 @@ bool applier_state::begin_with_ledger() {
   }
   if (!x.with_machine)
     return true;
-  x.to = make_loader();
+  if (auto error = thrown_by([&] { x.to = make_loader(); })) {
+    cannot_load(*error);
+    return false;
+  }
   if (x.to)
     return true;
   fail("cannot load a snapshot",
@@ -211,8 +218,12 @@ offline::first_state
 applier_state::replay(offline::stopped_member& from,
                       const offline::stored_group& stored) {
   auto is_checkpoint = from.with_checkpoint.contains(env_.group);
-  if (known_to_machine_ && !is_checkpoint)
+  if (known_to_machine_ && machine_->own_checkpoints() == nullptr)
     fail("cannot recover", "the state machine is not empty");
+  if (known_to_machine_ > stored.last.index + max_lead_of_database)
+    fail("cannot recover",
+         "the database of the state machine is far ahead of this log, as after "
+         "a dry run. Give it a fresh copy of the member's database");
   life_ = core::life_of(from.cluster, env_.group);
   snapshot_head head{stored.snapshot, nullptr, index_t{}};
   head.is_checkpoint = is_checkpoint;
@@ -220,6 +231,8 @@ applier_state::replay(offline::stopped_member& from,
   if (head.last.index && begin_with_ledger()) {
     *from.read_snapshot(env_.group, [&](auto x) { loading_.to->write(x); });
     loading_.to->finish();
+    if (!is_checkpoint)
+      known_to_machine_ = head.last.index;
     ledger_ = loading_.ledger.value();
     time_ = stored.time;
     enter_version();
@@ -251,8 +264,11 @@ void applier_state::on(take_snapshot msg) {
 }
 
 void applier_state::on(checkpoint_stored) {
-  if (!is_halted_)
-    machine_->own_checkpoints()->checkpoint_stored();
+  if (is_halted_)
+    return;
+  if (auto error
+      = thrown_by([&] { machine_->own_checkpoints()->checkpoint_stored(); }))
+    fail("the state machine cannot be saved", *error);
 }
 
 void applier_state::begin_view_if_possible() {
