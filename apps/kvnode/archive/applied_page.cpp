@@ -27,7 +27,10 @@ public:
   void on(const raft::status_report& x) {
     result_ = {x.value.cluster, x.value.applied_index, x.value.first_index};
     result_.is_cut_off = !x.value.leader
-                         || x.value.symptoms.is_leader_unreachable;
+                         || x.value.symptoms.is_leader_unreachable
+                         || x.value.symptoms.is_machine_stuck
+                         || !x.value.trouble.empty()
+                         || !x.value.waiting_for.empty();
     if (!first_ || first_ < result_.oldest || first_ > result_.applied)
       return finish();
     raft::post(self_, group_,

@@ -17,7 +17,7 @@ struct applied_page {
   raft::index_t oldest{};
   /// Begins with the entry that was asked for. May be empty although there are more.
   raft::entries content{};
-  /// The member hears from no leader, so others may apply entries without it.
+  /// The member does not follow a leader, so others may apply entries without it.
   bool is_cut_off = false;
 };
 

@@ -87,8 +87,24 @@ void writer::take(applied_page page, raft::wall_time now) {
   });
   if (flushes_.is_due(now))
     flush(now);
-  if (is_standing_by_ || (next_ > page.applied && has_current_base(files_)))
+  if (is_standing_by_ && inspections_.is_due(now))
+    inspect(page.applied, now);
+  else if (next_ > page.applied && has_current_base(files_))
     counts_.complete_at = now;
+}
+
+/// The member that has the lock may hang. It is always a little behind, so this looks for
+/// the entries that were applied at the last inspection.
+void writer::inspect(raft::index_t applied, raft::wall_time now) {
+  auto then = std::exchange(inspections_.last, now);
+  auto wanted = std::exchange(inspected_, applied);
+  try {
+    if (auto files = list(path_); then && has_current_base(files)
+                                  && last_index(files, cluster_) >= wanted)
+      counts_.complete_at = *then;
+  } catch (const std::exception&) {
+    // The other member may be removing files. A lasting failure shows in `complete_at`.
+  }
 }
 
 void writer::flush(raft::wall_time now) {
@@ -157,8 +173,9 @@ void writer::give_way(const applied_page& page, raft::wall_time now) {
   next_ = {};
   left_at_ = page.applied;
   is_standing_by_ = true;
-  cfg_.say(raft::log_level::info,
-           "this member has no leader; another one may write its archive");
+  cfg_.say(
+    raft::log_level::info,
+    "this member does not follow a leader; another one may write its archive");
 }
 
 /// A cluster that is started from old copies of all its directories keeps its id, and

@@ -78,6 +78,7 @@ private:
   void attempt(raft::wall_time now, F f);
 
   bool open(const applied_page& page, raft::wall_time now);
+  void inspect(raft::index_t applied, raft::wall_time now);
   void give_way(const applied_page& page, raft::wall_time now);
   void compare_last(applied_page& page);
   void skip_to(raft::index_t last, raft::wall_time now);
@@ -101,6 +102,8 @@ private:
   std::optional<raft::wall_time> cut_off_at_;
   /// The last entry that it had applied when it gave way to other members; zero if it has not.
   raft::index_t left_at_;
+  /// The last applied entry at the last inspection.
+  raft::index_t inspected_;
   bool is_standing_by_ = false;
   bool is_writing_base_ = false;
   /// The last failure that was logged.
@@ -108,6 +111,7 @@ private:
   rhythm flushes_{std::chrono::milliseconds(500)};
   rhythm tidyings_{std::chrono::seconds(2)};
   rhythm openings_{std::chrono::seconds(2)};
+  rhythm inspections_{std::chrono::seconds(15)};
   rhythm failed_bases_{};
   numbers counts_;
 };

@@ -121,7 +121,9 @@ int run_archive(const argument_list& args) {
     args);
   auto found = find_archives(path);
   if (found.empty())
-    return complain(path + " is no archive, or has no base yet");
+    return complain(path
+                    + " is no archive, or has no base yet. The folder of a "
+                      "cluster must keep its name, which is the cluster id");
   for (auto& x : found)
     tour.show(x);
   return tour.has_found_damage ? EXIT_FAILURE : EXIT_SUCCESS;

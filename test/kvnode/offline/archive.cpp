@@ -318,6 +318,21 @@ TEST_CASE_FIXTURE(archived_member, "one of two members writes a directory") {
   CHECK(keys_at() == "ab");
 }
 
+TEST_CASE_FIXTURE(archived_member, "a member that stands by checks the files") {
+  put_each("a");
+  archive::writer other{settings()};
+  auto age_after_a_minute = [&] {
+    for (int i = 0; i < 60; ++i)
+      other.take({cluster, last(), oldest}, now += 1s);
+    return now - other.counts().complete_at;
+  };
+  CHECK(age_after_a_minute() <= 30s);
+  put("b");
+  CHECK(age_after_a_minute() >= 1min);
+  copy(*writer);
+  CHECK(age_after_a_minute() <= 30s);
+}
+
 TEST_CASE_FIXTURE(archived_member, "a writer that is cut off gives way") {
   put_each("a");
   archive::writer other{settings()};
