@@ -111,6 +111,9 @@ command_result list_keys(listing wanted, options opts, const environment& env) {
   for (auto left = wanted.limit;;) {
     auto found = call(page_request(wanted, start, left), opts, env,
                       !start.empty());
+    if (found.end.code != outcome::done && !start.empty())
+      return {outcome::not_done,
+              "the list is incomplete: " + found.end.problem};
     if (found.end.code != outcome::done)
       return found.end;
     move_to_front(opts.endpoints, found.endpoint);

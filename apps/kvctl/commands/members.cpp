@@ -64,10 +64,14 @@ command_result list_members(options opts, const environment& env) {
 
 /// Whether the member with this id or address is yet to become a voter.
 bool lacks_vote(const json& members, const std::string& which) {
+  auto waits = [](const json& x) {
+    return x.value("promote", false) && !x.value("voter", false);
+  };
   for (const auto& x : members)
     if (x.at("id").dump() == which || x.at("address") == which)
-      return x.value("promote", false) && !x.value("voter", false);
-  return false;
+      return waits(x);
+  // The cluster spells it in another way, so it may be any of them.
+  return std::any_of(members.begin(), members.end(), waits);
 }
 
 /// @param awaited The id or address of the member for `--wait`; else empty.

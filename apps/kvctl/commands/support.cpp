@@ -289,7 +289,7 @@ command_list support_commands() {
   return {
     {.name = "support",
      .help = "Write the logs, status, metrics and options of "
-             "all members to a file, without keys or secrets",
+             "all members to a file, without values or secrets",
      .parameters = {argument("FILE", "The file to write, as JSON; - for stdout",
                              &check_support_file)},
      .prepare = &prepare_support,

@@ -26,6 +26,7 @@ std::string change_lines(const json& event) {
   for (auto& x : event.at("changes")) {
     json line{{"revision", event.at("revision")}};
     line.update(x);
+    line["encoding"] = "base64";
     result += json_line(line);
   }
   return result;

@@ -127,7 +127,7 @@ TEST_CASE("get with a prefix prints keys and values, a line for each") {
 
 TEST_CASE("all pages of a list are of one revision, or the list fails") {
   stage x{{success(R"({"items":[],"next":"b","revision":7})"), refusal(410)}};
-  CHECK(x.run({"get", "--prefix", ""}).starts_with("invalid|"));
+  CHECK(x.run({"get", "--prefix", ""}).starts_with("not done|"));
   CHECK(x.asked().at(1) == "h:1 GET /kv?limit=1000&start=b&revision=7");
 }
 

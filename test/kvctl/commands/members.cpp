@@ -101,5 +101,6 @@ TEST_CASE("waiting for a voter succeeds only if it has become one") {
   CHECK(run({"member", "promote", "1", "--wait"}).starts_with("done|"));
   CHECK(run({"member", "promote", "2"}).starts_with("done|"));
   CHECK(run({"member", "promote", "2", "--wait"}).starts_with("unknown|"));
+  CHECK(run({"member", "add", "http://h:2", "--wait"}).starts_with("unknown|"));
   CHECK(run({"member", "add", "h:2", "--wait"}).starts_with("unknown|"));
 }

@@ -54,7 +54,8 @@ TEST_CASE("a watch without members fails after the timeout") {
   CHECK(x.asked.at(1)
         == "1 GET /kv?watch&prefix=&from=2&previous&values=false");
   CHECK(end.starts_with(
-    R"(not done|{"revision":2,"type":"put","key":"a","value":"dg=="})"));
+    R"(not done|{"revision":2,"type":"put","key":"a","value":"dg==",)"
+    R"("encoding":"base64"})"));
   CHECK(end.ends_with("--from 3 goes on from here"));
   CHECK(x.now == 3s);
 }
