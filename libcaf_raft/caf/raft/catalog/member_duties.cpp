@@ -14,15 +14,19 @@ namespace {
 constexpr size_t max_snapshots_at_once = 8;
 
 /// Versions only rise, although a member that replays its log shows older ones.
-machine_state machine_state_of(const status& x, const machine_state& known) {
+machine_state machine_state_of(const status& x, const machine_state& known,
+                               uint64_t first_version) {
   auto& own = x.machine_version;
   machine_state result{std::max(own.running, known.running), known.needed};
   // The log has no entry of an older version left.
   if (x.first_index > own.since)
     result.needed = std::max(result.needed, own.running);
-  // It has got here without the older ones.
+  // The log never had them. That this member does without them proves nothing: it may have
+  // skipped entries that it would send to a new member.
   if (own.running >= own.oldest && own.problem.empty())
-    result.needed = std::max(result.needed, own.oldest);
+    result.needed
+      = std::max(result.needed,
+                 std::min(own.oldest, std::max<uint64_t>(first_version, 1)));
   result.problem = own.problem.substr(0, max_problem_bytes);
   if (x.symptoms.is_machine_stuck)
     result.problem = stuck_text;
@@ -187,9 +191,10 @@ task<bool> member_duties::push_machine_once(group_id id) {
     watch_progress(id);
   }
   auto known = state.details_of(own.name, catalog_.me()).machine;
+  auto first = state.details_of(own.name).first_version;
   report_machine report{own.name,      id,
                         catalog_.me(), own.joined,
-                        own.mended,    machine_state_of(*found, known)};
+                        own.mended,    machine_state_of(*found, known, first)};
   // Look again in any case: an earlier report may still be on its way.
   if (report.machine != known) {
     std::ignore = co_await catalog_.commit(report);
