@@ -177,7 +177,8 @@ struct node_fixture {
     sys = std::make_unique<caf::actor_system>(cfg);
     settings.members = {"127.0.0.1:0"};
     settings.data_dir = path + "/data";
-    settings.reserve_bytes = 8 << 20;
+    // The node raises this to the least that works.
+    settings.reserve_bytes = 2 << 20;
   }
 
   ~node_fixture() {

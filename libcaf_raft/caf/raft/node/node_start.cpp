@@ -25,6 +25,12 @@ namespace caf::raft {
 
 namespace {
 
+/// With a smaller reserve, the disk would always count as full. Zero reserves nothing.
+size_t reserve_of(const node_settings& cfg) {
+  constexpr size_t least = 8 << 20;
+  return cfg.reserve_bytes == 0 ? 0 : std::max(cfg.reserve_bytes, least);
+}
+
 /// Reads the certificate of this member.
 /// @returns Null if there is none.
 result_of<std::shared_ptr<tls_context>>
@@ -217,7 +223,7 @@ result_of<done> node::impl::start() {
                                .incarnation = incarnation_t{draw() | 1},
                                .codec = stored_codec,
                                .map_size = cfg.map_bytes,
-                               .reserve_bytes = cfg.reserve_bytes,
+                               .reserve_bytes = reserve_of(cfg),
                                .journal_bytes = cfg.journal_bytes,
                                .max_log_bytes = cfg.max_log_bytes,
                                .takes_unformed = true,
