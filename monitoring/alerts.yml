@@ -170,6 +170,8 @@ groups:
         expr: >-
           sum by (job, instance) (rate(kvnode_http_requests_total{code=~"429|5.."}[5m]))
             / sum by (job, instance) (rate(kvnode_http_requests_total[5m])) > 0.01
+          or sum by (job, instance) (rate(kvnode_grpc_calls_total{code=~"4|8|13|14"}[5m]))
+            / sum by (job, instance) (rate(kvnode_grpc_calls_total[5m])) > 0.01
         for: 5m
         labels:
           severity: warning

@@ -420,6 +420,27 @@ tests:
             exp_annotations:
               summary: 'a:1 refuses more than one of 100 requests.'
 
+  - name: KvnodeRequestsFail by gRPC
+    interval: 15s
+    input_series:
+      - series: 'kvnode_grpc_calls_total{job="kvnode",instance="a:1",code="0"}'
+        values: '0+100x40'
+      - series: 'kvnode_grpc_calls_total{job="kvnode",instance="a:1",code="14"}'
+        values: '0+5x40'
+    alert_rule_test:
+      - alertname: KvnodeRequestsFail
+        eval_time: 5m
+        exp_alerts: []
+      - alertname: KvnodeRequestsFail
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'a:1 refuses more than one of 100 requests.'
+
   - name: KvnodeArchiveStopped
     interval: 15s
     input_series:

@@ -312,6 +312,17 @@ TEST_CASE_FIXTURE(grpc_fixture, "a member that catches up keeps clients away") {
   }
 }
 
+TEST_CASE_FIXTURE(grpc_fixture, "the end of a connection cancels its calls") {
+  cfg.open_grpc = [this](const grpc_head&, call_channel& to) {
+    to.count_as(3);
+    return record(to);
+  };
+  grpc_client other;
+  other.open();
+  http2_session{cfg, all, all.of(0), *this}.receive(other.take_output());
+  CHECK(all.calls_of(3).ended == call_counts{{grpc_code::canceled, 1}});
+}
+
 TEST_CASE_FIXTURE(grpc_fixture, "calls are counted by method, code and time") {
   cfg.open_grpc = [this](const grpc_head&, call_channel& to) {
     to.count_as(3);

@@ -23,6 +23,12 @@ constexpr auto timeout_grace = std::chrono::milliseconds(100);
 
 } // namespace
 
+grpc_stream::~grpc_stream() {
+  // Its connection has ended. The clock belongs to that, so the call counts without a time.
+  if (is_counted_)
+    session_.own_.grpc.count_end(method_, grpc_code::canceled, {});
+}
+
 void grpc_stream::open(const grpc_head& head, std::optional<timespan> timeout) {
   opened_ = session_.owner_.now();
   if (timeout)
@@ -37,10 +43,12 @@ void grpc_stream::open(const grpc_head& head, std::optional<timespan> timeout) {
 
 void grpc_stream::count_as(size_t method) {
   method_ = method;
+  is_counted_ = true;
   session_.own_.grpc.count_start(method);
 }
 
 void grpc_stream::count_end(grpc_code code) {
+  is_counted_ = false;
   session_.own_.grpc.count_end(method_, code, session_.owner_.now() - opened_);
 }
 

@@ -14,6 +14,8 @@ class grpc_stream final : public http2_stream {
 public:
   using http2_stream::http2_stream;
 
+  ~grpc_stream() override;
+
   // -- for the session --------------------------------------------------------
 
   void open(const grpc_head& head, std::optional<timespan> timeout);
@@ -55,6 +57,8 @@ private:
   /// Percent-encoded.
   std::string status_text_;
   grpc_code status_ = grpc_code::ok;
+  /// It counts as started, but not as ended.
+  bool is_counted_ = false;
   /// A complete message waits in `input_`.
   bool is_blocked_ = false;
   /// The client has finished sending, and the call has yet to hear that.
