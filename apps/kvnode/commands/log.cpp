@@ -58,14 +58,17 @@ void print_findings(const stopped_member& member, bool is_only_values) {
     fmt::print("note: {}\n", on_one_line(x));
   for (auto& x : member.damage)
     fmt::print("{}\n", on_one_line(x));
-  fmt::print("{}\n", member.damage.empty() ? "no damage"
-                     : is_only_values
-                       ? "If other members run, start this one: it gets the "
-                         "values from them.\n"
-                         "Otherwise kvnode export prints all other keys."
-                       : "If the other members are a majority, start this one: "
-                         "it gets the data from them.\n"
-                         "Otherwise use kvnode recover, or restore a backup.");
+  fmt::print(
+    "{}\n",
+    member.damage.empty() ? "no damage"
+    : is_only_values
+      ? "If other members run, start this one: it gets the "
+        "values from them.\n"
+        "Otherwise kvnode export prints all other keys."
+      : "If the other members are a majority, start this one: "
+        "it gets the data from them.\nIf it refuses to start, move its "
+        "directory aside first.\n"
+        "Without that majority, use kvnode recover, or restore a backup.");
 }
 
 raft::result_of<raft::done> print_entries(stopped_member& member,
