@@ -2,6 +2,7 @@
 
 #include "kvnode/store/user_table.hpp"
 
+#include <algorithm>
 #include <random>
 #include <variant>
 
@@ -68,6 +69,11 @@ bool keeps_role(const token_entry* token, const change_source* store) {
   auto found = store->users()->find_user(token->name);
   return found && found->since.value == token->user
          && (found->is_root || token->role < token_role::admin);
+}
+
+bool is_withdrawn(const token_entry* token, const token_file* file) {
+  return token != nullptr && token->user == 0 && file != nullptr
+         && std::ranges::count(*file->current(), *token) == 0;
 }
 
 std::optional<store_rights>

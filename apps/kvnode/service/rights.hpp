@@ -38,6 +38,9 @@ bool may_use(const store_rights& client, key_range keys, bool writes,
 /// The same for the role that a client had at the beginning of its call.
 bool keeps_role(const token_entry* token, const change_source* store);
 
+/// Returns whether a client's token came from the file, and was removed or changed there.
+bool is_withdrawn(const token_entry* token, const token_file* file);
+
 /// The store gives leases only to users that may write some key. Returns the rights with which
 /// a member repeats a request that was denied to any other user; none if it is not for a lease.
 /// They let nobody revoke a lease with keys, but the caller has to check that for a renewal.

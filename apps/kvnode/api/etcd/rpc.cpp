@@ -24,6 +24,9 @@ rpc::rpc(rpc_start start) : start_(std::move(start)) {
 void rpc::on_message(std::string_view bytes) {
   if (std::exchange(has_request_, true) && !start_.takes_stream)
     return;
+  // The client may have opened the call long ago.
+  if (is_withdrawn(start_.token.get(), start_.facts.tokens.get()))
+    return fail(invalid_token());
   if (start_.is_stream && (start_.needs_leader || start_.token))
     keep_alarm();
   if (start_.is_json)
@@ -72,10 +75,8 @@ void rpc::on_alarm() {
     if (!keeps_role(start_.token.get(), start_.facts.changes.get())
         && !start_.facts.is_needless(start_.token.get()))
       return fail(invalid_token());
-  } else if (start_.token) {
-    auto all = start_.facts.tokens->current();
-    if (std::find(all->begin(), all->end(), *start_.token) == all->end())
-      return fail(invalid_token());
+  } else if (is_withdrawn(start_.token.get(), start_.facts.tokens.get())) {
+    return fail(invalid_token());
   }
   if (!start_.needs_leader || start_.facts.has_leader)
     ticks_without_leader_ = 0;

@@ -103,7 +103,9 @@ void backup_call::on_alarm() {
   if (!channel_.has_room())
     return;
   auto next = stream_->take();
-  if (!keeps_role(token_ ? &*token_ : nullptr, facts_.changes.get()))
+  const auto* token = token_ ? &*token_ : nullptr;
+  if (!keeps_role(token, facts_.changes.get())
+      || is_withdrawn(token, facts_.tokens.get()))
     return fail(
       {raft::errc::rejected, "the client has lost its right to backups"});
   if (next.end && next.end->code != raft::errc::none)

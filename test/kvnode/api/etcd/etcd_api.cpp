@@ -368,3 +368,18 @@ TEST_CASE_FIXTURE(api_fixture, "answers have the fields of etcd 3.6") {
   CHECK(post("maintenance/alarm", R"({"action":"ACTIVATE","alarm":"NOSPACE"})")
           .starts_with("501 "));
 }
+
+TEST_CASE_FIXTURE(api_fixture, "an open call ends with its token") {
+  token = "old";
+  for (const auto* path :
+       {"/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put",
+        "/etcdserverpb.Watch/Watch", "/etcdserverpb.Maintenance/Status"}) {
+    CAPTURE(path);
+    require_tokens({{"old", token_role::admin}});
+    open(path);
+    require_tokens({{"new", token_role::admin}});
+    running->on_message("");
+    channel->settle();
+    CHECK(channel->end == grpc_code::unauthenticated);
+  }
+}
