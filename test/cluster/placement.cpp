@@ -444,6 +444,34 @@ TEST_CASE_FIXTURE(
   CHECK(state.avoided.empty());
 }
 
+TEST_CASE_FIXTURE(placed,
+                  "a move is taken back even if the group has begun it") {
+  create("123");
+  state.apply(++last, in_catalog::move_group{"0", {server_id{1}}});
+  state.apply(++last, in_catalog::move_group{"0", state.at("0").info().nodes});
+  CHECK(plan_placement(state).moves.empty());
+  SUBCASE("that move") {
+    report("0", core::bootstrap_configuration(members_at("1")));
+    CHECK(digits_of(state.details_of("0").wanted) == "123");
+  }
+  SUBCASE("but no other change") {
+    report("0", core::bootstrap_configuration(members_at("124")));
+    CHECK(plan_placement(state).moves.empty());
+  }
+  CHECK(state.withdrawn.empty());
+}
+
+TEST_CASE_FIXTURE(placed,
+                  "a group gets the requested copies if a target is lost") {
+  create("1");
+  state.details["0"].grows_to = 0;
+  state.apply(++last, in_catalog::move_group{
+                        "0", {server_id{1}, server_id{2}, server_id{3}}});
+  set_health("3", node_health::lost);
+  settle();
+  CHECK(digits_of(state.at("0").info().nodes) == "124");
+}
+
 TEST_CASE_FIXTURE(
   placed, "a requested move that is given up is named until the next one") {
   create("123");

@@ -2,6 +2,7 @@
 
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/cluster/placement.hpp"
+#include "caf/raft/core/membership.hpp"
 
 namespace caf::raft::in_catalog {
 
@@ -88,6 +89,7 @@ verdict table::apply(index_t index, const mend_group& x) {
 void table::forget(group_id group) {
   avoided.erase(group);
   stalled.erase(group);
+  withdrawn.erase(group);
 }
 
 /// A deposed leader may overwrite the report of its successor, which then reports again.
@@ -124,13 +126,40 @@ verdict table::apply(index_t index, const move_group& x) {
       return {{}, errc::rejected, "the group would keep no copy that works"};
     }
   }
-  auto copies = wanted_copies(*this, at(x.name));
+  auto former = details_of(x.name).wanted;
   auto result = table_v2::apply(index, x);
   if (result.code != errc::none)
     return result;
   // The application may know that the nodes are repaired.
   avoided.erase(result.group.id);
-  keep_size(records.at(x.name), std::min<uint64_t>(copies, x.nodes.size()));
+  auto& group = records.at(x.name);
+  keep_size(group, std::ranges::count_if(x.nodes, [&](server_id id) {
+              auto* known = core::find_member(group.members, id);
+              return known == nullptr || known->promote || known->leave
+                     || core::is_voter(group.members, id);
+            }));
+  if (runs_version_3 && !x.nodes.empty() && !former.empty())
+    withdrawn[group.id].insert(former);
+  return result;
+}
+
+/// A move back to the recorded nodes counts as done at once. It begins here after all if the
+/// group turns out to have left them.
+group_info table::apply(index_t index, const record& x) {
+  auto before = at(x.name);
+  auto was_at_rest = details_of(x.name).wanted.empty();
+  auto result = table_v2::apply(index, x);
+  if (at(x.name).members_at == before.members_at)
+    return result;
+  auto found = withdrawn.extract(before.id);
+  auto target = future_nodes(x.members);
+  if (found && was_at_rest && found.mapped().contains(target)
+      && target != before.info().nodes) {
+    ++plans;
+    details[x.name].wanted = before.info().nodes;
+    details[x.name].reason = move_reason::requested;
+    keep_size(records.at(x.name), before.members.voters.size());
+  }
   return result;
 }
 

@@ -101,6 +101,7 @@ struct table
   void upgrade(const entry_info& entry, table_v2& old);
 
   using table_v2::apply;
+  group_info apply(index_t index, const record& x);
   group_info apply(index_t index, const remove& x);
   verdict apply(index_t index, const add_restored& x);
   verdict apply(index_t index, const begin_moves& x);
@@ -157,6 +158,9 @@ struct table
   std::map<group_id, record> replaced;
   /// The last few `report_doubts`, the oldest first. Their clients may not have got them.
   std::vector<std::string> doubts;
+  /// The targets of the moves that later requests have replaced since a group's last record.
+  /// The group may have begun such a move already.
+  std::map<group_id, std::set<std::vector<server_id>>> withdrawn;
 
   /// Begins like the older versions, since all answer `whole_table`.
   template <class Archive>
@@ -165,7 +169,7 @@ struct table
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
        x.disk_problems, x.avoided, x.stalled, x.restoring, x.has_restored,
        x.has_removed, x.backup_version, x.first_with_name, x.has_senders,
-       x.replaced, x.doubts);
+       x.replaced, x.doubts, x.withdrawn);
   }
 
 private:

@@ -25,15 +25,6 @@ bool only_learns(const configuration& conf, server_id id) {
   return core::is_learner(conf, id) && !core::find_member(conf, id)->promote;
 }
 
-/// Returns the nodes that a group will have when its present change has ended.
-node_list future_nodes(const configuration& conf) {
-  node_list result;
-  for (auto& x : conf.members)
-    if (!x.leave && !has_node(conf.removed, x.id))
-      result.push_back(x.id);
-  return result;
-}
-
 /// Returns how many of these voters are in the zone that has the majority of a group with
 /// `size` voters; zero if no zone has it.
 size_t crowding(const table_v2& state, const node_list& voters, size_t size) {
@@ -397,6 +388,14 @@ node_list present_nodes(const configuration& members) {
   node_list result;
   for (auto& x : members.members)
     if (!x.promote || x.returns)
+      result.push_back(x.id);
+  return result;
+}
+
+node_list future_nodes(const configuration& conf) {
+  node_list result;
+  for (auto& x : conf.members)
+    if (!x.leave && !has_node(conf.removed, x.id))
       result.push_back(x.id);
   return result;
 }

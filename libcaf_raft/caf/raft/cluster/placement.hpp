@@ -31,6 +31,9 @@ bool is_at_rest(const configuration& members);
 /// Returns the nodes of a group, without those that are only about to join.
 std::vector<server_id> present_nodes(const configuration& members);
 
+/// Returns the nodes that a group will have when its present change has ended.
+std::vector<server_id> future_nodes(const configuration& conf);
+
 /// Returns how many voters a group should have.
 uint64_t wanted_copies(const table_v2& state, const record& group);
 
