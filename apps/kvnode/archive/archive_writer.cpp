@@ -217,7 +217,7 @@ void writer::append(raft::entries& xs, raft::wall_time now) {
   if (!segment_) {
     segment_bytes_ = 0;
     segment_.emplace(path_ / name_of("log", next_, now),
-                     O_WRONLY | O_CREAT | O_EXCL);
+                     O_WRONLY | O_CREAT | O_EXCL | O_APPEND);
     flush_directory(path_);
   }
   auto block = encode_block(cluster_, xs, now);
@@ -236,12 +236,47 @@ void writer::close_segment() {
   segment_.reset();
 }
 
+/// Looks at the files that the newest state needs, as `files_` has them.
+std::optional<std::filesystem::path> writer::lost_file() const {
+  auto lacks = [](const std::filesystem::path& x, uint64_t size) {
+    return !exists(x) || file_size(x) < size;
+  };
+  if (files_.bases.empty())
+    return std::nullopt;
+  auto& base = files_.bases.back();
+  if (lacks(base.path, base.size))
+    return base.path;
+  if (segment_ && lacks(segment_->path(), segment_bytes_))
+    return segment_->path();
+  for (auto i = files_.segments.rbegin(); i != files_.segments.rend(); ++i) {
+    if (lacks(i->path, i->size))
+      return i->path;
+    if (i->index <= base.index + 1)
+      break;
+  }
+  return std::nullopt;
+}
+
 void writer::tidy(raft::wall_time now) {
   tidyings_.last = now;
   if (!lock_->is_in_place() || (segment_ && !segment_->is_in_place()))
     throw std::runtime_error{"files in " + path_.string()
                              + " were removed or replaced"};
+  auto lost = lost_file();
   files_ = list(path_);
+  if (lost && next_) {
+    ++counts_.gaps;
+    cfg_.say(
+      raft::log_level::warning,
+      fmt::format(
+        "{} was removed or shortened. The archive goes on with a new base",
+        lost->string()));
+    if (!files_.bases.empty() && files_.bases.back().path == *lost) {
+      std::filesystem::rename(*lost, path_ / "shortened-base");
+      files_.bases.pop_back();
+    }
+    return skip_to(next_ - 1, now);
+  }
   if (auto xs = expired_files(files_, cfg_.kept, now); !xs.empty()) {
     for (auto& x : xs)
       std::filesystem::remove(x.path);

@@ -84,6 +84,7 @@ private:
   void skip_to(raft::index_t last, raft::wall_time now);
   void append(raft::entries& xs, raft::wall_time now);
   void close_segment();
+  std::optional<std::filesystem::path> lost_file() const;
   void tidy(raft::wall_time now);
 
   settings cfg_;

@@ -390,6 +390,25 @@ TEST_CASE_FIXTURE(archived_member,
   CHECK(keys_at() == "abc");
 }
 
+TEST_CASE_FIXTURE(archived_member, "a file that is lost leads to a new base") {
+  put_each("a");
+  restart();
+  put_each("b");
+  SUBCASE("a closed segment") {
+    fs::remove(files().segments.front().path);
+  }
+  SUBCASE("the open segment") {
+    fs::resize_file(files().segments.back().path, 5);
+  }
+  SUBCASE("the base") {
+    fs::resize_file(files().bases.back().path, 5);
+  }
+  now += 3s;
+  put_each("cd");
+  CHECK(writer->counts().gaps == 1);
+  CHECK(keys_at() == "abcd");
+}
+
 TEST_CASE("an archive stays within its size") {
   archived_member x{{.bytes = 8000}};
   for (int i = 0; i < 300; ++i) {
