@@ -102,6 +102,18 @@ TEST_CASE_FIXTURE(calls_fixture,
   CHECK(all.answers() == answer_counts{{{http_method::post, 200}, 2}});
 }
 
+TEST_CASE_FIXTURE(calls_fixture,
+                  "a request that had to wait is checked again") {
+  post();
+  post("/read");
+  cfg.routes.gateway = [](const http_request&) {
+    return plan{error_answer(401, "unauthorized", "the token is withdrawn")};
+  };
+  channel().answer(json_answer("1"));
+  CHECK(take().find("HTTP/1.1 401") != std::string::npos);
+  CHECK(calls.size() == 1);
+}
+
 TEST_CASE_FIXTURE(calls_fixture, "each message of a stream is one chunk") {
   post();
   channel().begin_stream("a/b");

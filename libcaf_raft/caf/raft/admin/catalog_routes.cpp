@@ -151,9 +151,11 @@ result_of<json> resume_messages(const catalog_call& x) {
 /// Sends a backup as fast as its client reads it.
 class backup_call : public call {
 public:
-  backup_call(call_channel& to, actor_system& sys, const running_groups& of)
+  backup_call(call_channel& to, actor_system& sys, const running_groups& of,
+              std::function<bool()> is_allowed)
     : to_(to),
-      source_(sys, of) {
+      source_(sys, of),
+      is_allowed_(std::move(is_allowed)) {
     // nop
   }
 
@@ -162,6 +164,8 @@ public:
   }
 
   void on_alarm() override {
+    if (is_allowed_ && !is_allowed_())
+      return fail({errc::rejected, "the client has lost its right to backups"});
     if (has_begun_ && !to_.has_room())
       return;
     auto piece = source_.read();
@@ -196,16 +200,24 @@ private:
 
   call_channel& to_;
   in_backup::stream source_;
+  /// Null without tokens.
+  std::function<bool()> is_allowed_;
   bool has_begun_ = false;
 };
 
-plan backup_route(const groups_ptr& of, const routed_request&) {
+plan backup_route(const groups_ptr& of, const routed_request& x) {
   auto any = of->first();
   if (!any)
     return error_answer(503, "no_group", "this node runs no group");
+  std::function<bool()> is_allowed;
+  if (x.token != nullptr)
+    is_allowed = [token = *x.token, file = x.options.tokens] {
+      return std::ranges::count(*file->current(), token) > 0;
+    };
   plan result;
-  result.open = [of, &sys = any->member.home_system()](call_channel& to) {
-    return std::make_unique<backup_call>(to, sys, *of);
+  result.open = [of, is_allowed,
+                 &sys = any->member.home_system()](call_channel& to) {
+    return std::make_unique<backup_call>(to, sys, *of, is_allowed);
   };
   result.audit = audit_action("take a backup");
   result.may_be_large = true;

@@ -101,7 +101,7 @@ size_t http_session::take_requests(std::string_view from) {
       request.connection = owner_.facts_of_connection();
       auto todo = route(request, cfg_.routes);
       if (must_wait(todo)) {
-        held_request_ = std::move(todo);
+        holds_request_ = true;
         break;
       }
       // `receive` cannot mark an answer that is written at once.
@@ -126,17 +126,21 @@ bool http_session::must_wait(const plan& todo) const {
 
 /// Begins the request that had to wait, if it need not any more.
 void http_session::take_held() {
-  if (!held_request_ || phase_ != phase_t::open || !queue_.empty())
+  if (!holds_request_ || phase_ != phase_t::open || !queue_.empty())
     return;
-  begin(parser_.request(), *held_request_);
-  held_request_.reset();
+  // The client may have lost its rights meanwhile.
+  auto request = parser_.request();
+  request.connection = owner_.facts_of_connection();
+  auto todo = route(request, cfg_.routes);
+  begin(request, todo);
+  holds_request_ = false;
   parser_.next();
 }
 
 bool http_session::may_take_more() const {
   // `taken_` also counts requests that are answered at once: thousands in one
   // turn would delay all other clients.
-  return phase_ == phase_t::open && !held_request_
+  return phase_ == phase_t::open && !holds_request_
          && taken_ < cfg_.max_open_requests
          && queue_.size() < cfg_.max_open_requests && has_room_for_answers();
 }
@@ -153,7 +157,7 @@ size_t http_session::unread_bytes() const {
 
 /// Whether no complete request is waiting.
 bool http_session::wants_more() const {
-  return !held_request_ && (waiting_.empty() || is_beginning_);
+  return !holds_request_ && (waiting_.empty() || is_beginning_);
 }
 
 /// Whether a part of a request has arrived.
@@ -315,12 +319,12 @@ time_point http_session::end_turn() {
   auto for_calls = calls_ ? calls_->end_turn() : time_point::max();
   if (phase_ != phase_t::open) {
     // These requests are not handled any more, so free their memory.
-    held_request_.reset();
+    holds_request_ = false;
     waiting_.clear();
     parser_.next();
   }
   waiting_share_.set(waiting_bytes());
-  auto held = held_request_ ? parser_.request().body.size() : 0;
+  auto held = holds_request_ ? parser_.request().body.size() : 0;
   pending_.set(parser_.body_bytes() + held + queue_.kept_bytes());
   free_if_empty(output_.text);
   free_if_empty(waiting_);

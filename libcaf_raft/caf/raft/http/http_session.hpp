@@ -107,9 +107,8 @@ private:
   share pending_;
   /// The same of `http_statistics::waiting_bytes`.
   share waiting_share_;
-  /// What to do for the complete request in the parser, which waits for the
-  /// answers to earlier ones.
-  std::optional<plan> held_request_;
+  /// The complete request in the parser waits for the answers to earlier ones.
+  bool holds_request_ = false;
   /// Whether the last request may have changed something.
   bool has_changed_ = false;
   /// Its `plan::runs_alone`.
