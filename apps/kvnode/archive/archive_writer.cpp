@@ -141,7 +141,7 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
     return false;
   }
   std::filesystem::remove(path_ / unfinished_base);
-  files_ = list(path_);
+  auto before = std::exchange(files_, list(path_));
   // The last process may have ended before it flushed.
   if (!files_.segments.empty())
     open_file{files_.segments.back().path, O_RDONLY}.flush();
@@ -157,6 +157,10 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
     cfg_.say(raft::log_level::info,
              fmt::format("archiving the log in {} from entry {} on",
                          path_.string(), next_.value));
+  // Without a newer base, no other member had a reason to remove the files that we know.
+  if (!before.bases.empty() && !files_.bases.empty()
+      && before.bases.back().path == files_.bases.back().path)
+    files_ = std::move(before);
   tidy(now);
   return true;
 }
@@ -239,7 +243,7 @@ void writer::close_segment() {
 /// Looks at the files that the newest state needs, as `files_` has them.
 std::optional<std::filesystem::path> writer::lost_file() const {
   auto lacks = [](const std::filesystem::path& x, uint64_t size) {
-    return !exists(x) || file_size(x) < size;
+    return (exists(x) ? file_size(x) : 0) < size;
   };
   if (files_.bases.empty())
     return std::nullopt;

@@ -21,6 +21,10 @@ struct archive_tour {
   void show(const archived_cluster& from) {
     fmt::print("Cluster {} in {}, {} bytes\n", to_string(from.id),
                on_one_line(from.path.string()), from.files.bytes());
+    if (from.files.bases.empty()) {
+      has_found_damage = true;
+      return fmt::print("It has no base, so nothing can be restored from it\n");
+    }
     // A member may append meanwhile.
     auto last = archive::last_index(from.files, from.id);
     raft::index_t next;
@@ -49,12 +53,24 @@ struct archive_tour {
     }
   }
 
-  void show_hole(const archived_cluster& from, raft::index_t first,
-                 raft::index_t last) {
-    auto& gaps = from.files.gaps;
-    auto is_gap = std::any_of(gaps.begin(), gaps.end(), [&](auto& x) {
+  /// Returns whether the log ends in order before these entries, and a gap follows.
+  static bool is_only_gap(const archived_cluster& from, raft::index_t first,
+                          raft::index_t last) {
+    auto gap = std::ranges::find_if(from.files.gaps, [&](auto& x) {
       return x.index >= first && x.index <= last + 1;
     });
+    if (gap == from.files.gaps.end())
+      return false;
+    archive::listing before{{}, from.files.segments, {}};
+    std::erase_if(before.segments,
+                  [&](auto& x) { return x.index > gap->index; });
+    return (before.segments.empty() || before.segments.back().index <= first)
+           && !archive::has_entries_after_damage(before, from.id);
+  }
+
+  void show_hole(const archived_cluster& from, raft::index_t first,
+                 raft::index_t last) {
+    auto is_gap = is_only_gap(from, first, last);
     has_found_damage = has_found_damage || !is_gap;
     fmt::print("Revisions {} to {} cannot be restored: {}\n", first.value,
                last.value,
@@ -122,7 +138,7 @@ int run_archive(const argument_list& args) {
   auto found = find_archives(path);
   if (found.empty())
     return complain(path
-                    + " is no archive, or has no base yet. The folder of a "
+                    + " is no archive. The folder of a "
                       "cluster must keep its name, which is the cluster id");
   for (auto& x : found)
     tour.show(x);

@@ -50,7 +50,8 @@ void add_if_archive(std::vector<archived_cluster>& to,
   std::from_chars(name.data(), name.data() + name.size(), id.value, 16);
   if (name != to_string(id) || !is_directory(path))
     return;
-  if (auto files = archive::list(path); !files.bases.empty())
+  if (auto files = archive::list(path);
+      !files.bases.empty() || !files.segments.empty() || !files.gaps.empty())
     to.push_back({id, path, std::move(files)});
 }
 
@@ -214,8 +215,9 @@ std::vector<archived_cluster> find_archives(const std::filesystem::path& path) {
   add_if_archive(result, path);
   for (auto& x : std::filesystem::directory_iterator{path})
     add_if_archive(result, x.path());
-  std::sort(result.begin(), result.end(), [](auto& x, auto& y) {
-    return x.files.bases[0].time < y.files.bases[0].time;
+  std::ranges::sort(result, {}, [](const archived_cluster& x) {
+    return x.files.bases.empty() ? raft::wall_time::max()
+                                 : x.files.bases[0].time;
   });
   return result;
 }
@@ -263,7 +265,7 @@ saved_state load_saved_state(const std::filesystem::path& path,
     }
   }
   auto found = find_archives(path);
-  if (found.empty())
+  if (found.empty() || found.front().files.bases.empty())
     throw std::runtime_error{fmt::format(
       "{} is neither a backup nor an archive with a base. For the data "
       "directory of a member, see 'kvnode recover --help'",
@@ -272,8 +274,11 @@ saved_state load_saved_state(const std::filesystem::path& path,
     return load_archive(found.front(), until, scratch);
   std::string choice;
   for (auto& x : found)
-    choice += fmt::format("{} {} (from {})", choice.empty() ? ":" : ",",
-                          x.path.string(), exact_time(x.files.bases[0].time));
+    choice += fmt::format("{} {} ({})", choice.empty() ? ":" : ",",
+                          x.path.string(),
+                          x.files.bases.empty()
+                            ? "without a base"
+                            : "from " + exact_time(x.files.bases[0].time));
   throw std::runtime_error{
     "the archive has several clusters. Name the directory of one" + choice};
 }

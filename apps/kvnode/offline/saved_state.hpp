@@ -22,8 +22,8 @@ struct archived_cluster {
   archive::listing files;
 };
 
-/// Returns the clusters that have a base in an `--archive-dir`, the oldest first, or the
-/// one whose directory this is. There are none in any other file or directory.
+/// Returns the clusters in an `--archive-dir`, or the one whose directory this is. The oldest
+/// come first, and those without a base last. There are none in any other file or directory.
 std::vector<archived_cluster> find_archives(const std::filesystem::path& path);
 
 /// Loads one of the bases of a cluster.

@@ -270,6 +270,8 @@ TEST_CASE_FIXTURE(archived_member, "clusters do not mix") {
   restart();
   put_each("bc");
   CHECK(text(keys_at()) == Contains{"several clusters"});
+  fs::remove(files().bases.at(0).path);
+  CHECK(text(keys_at()) == Contains{"without a base"});
   CHECK(load_saved_state(first, {}).store.state().live().size() == 1);
   auto foreign = files().segments.at(0).path;
   fs::copy(foreign, first / archive::name_of("log", index_t{4}, now));
@@ -396,6 +398,13 @@ TEST_CASE_FIXTURE(archived_member, "a file that is lost leads to a new base") {
   put_each("b");
   SUBCASE("a closed segment") {
     fs::remove(files().segments.front().path);
+  }
+  SUBCASE("together with the lock") {
+    auto segment = files().segments.front().path;
+    fs::remove(segment);
+    fs::remove(segment.replace_filename("lock"));
+    now += 3s;
+    archive();
   }
   SUBCASE("the open segment") {
     fs::resize_file(files().segments.back().path, 5);
