@@ -180,10 +180,10 @@ plan leadership_route(const routed_request& x, const operations&) {
     });
 }
 
-plan snapshot_route(const routed_request& from, const operations&) {
+plan snapshot_route(const routed_request& x, const operations&) {
   return plan_action(
-    from, ask_snapshot{}, "take a snapshot", [](const outcome& x) {
-      return fmt::format(R"({{"index":{}}})", x.entry.index.value);
+    x, ask_snapshot{}, "take a snapshot", [](const outcome& y) {
+      return fmt::format(R"({{"index":{}}})", y.entry.index.value);
     });
 }
 
