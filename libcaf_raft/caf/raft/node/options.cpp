@@ -5,7 +5,6 @@
 #include "caf/raft/compat/message_types.hpp"
 #include "caf/raft/compat/scheduler.hpp"
 #include "caf/raft/data/deadline.hpp"
-#include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/node.hpp"
 #include "caf/raft/restored_state.hpp"
 #include "caf/raft/support/control_groups.hpp"
@@ -28,15 +27,6 @@ struct option_access : actor_system_config {
 };
 
 } // namespace
-
-void detail::init_library_types() {
-  // Later calls must not touch the table: other threads may be using it.
-  [[maybe_unused]] static const bool done = [] {
-    init_caf_types();
-    init_types<id_block::caf_raft, actor_messages>();
-    return true;
-  }();
-}
 
 void configure(actor_system_config& cfg) {
   init_global_meta_objects();
