@@ -614,6 +614,33 @@ TEST_CASE(
   CHECK(it.problem() == "");
 }
 
+TEST_CASE_FIXTURE(
+  with_group, "a broken link in an idle group is named until it works again") {
+  lead_catalog_at_node_5();
+  sim.run_for(15s);
+  REQUIRE(problem() == "");
+  std::string expected;
+  SUBCASE("in one direction, between the followers") {
+    auto others = ids({1, 2, 3});
+    std::erase(others, sim.leader(id));
+    sim.network().cut(others[1], others[0]);
+    expected = "broken_link: 3 of 3 copies work; the link between nodes "
+               + to_string(others[0]) + " and " + to_string(others[1])
+               + " is broken";
+  }
+  SUBCASE("between all of its nodes") {
+    separate(1, {2, 3});
+    separate(2, {3});
+    expected
+      = "no_majority: 3 of 3 copies work; the link between nodes 1 and 2";
+  }
+  sim.run_for(15s);
+  CHECK(problem().substr(0, expected.size()) == expected);
+  sim.network().mend_all();
+  sim.run_for(5s);
+  CHECK(problem() == "");
+}
+
 TEST_CASE("a member that only its group cannot reach is replaced") {
   with_group it{{.placement = {.replace_after = 10s}}};
   it.lead_catalog_at_node_5();

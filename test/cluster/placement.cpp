@@ -390,6 +390,28 @@ TEST_CASE("a group is judged by what its members are") {
   }
 }
 
+TEST_CASE("a group can commit if one voter has links to a majority") {
+  struct row {
+    const char* faults;
+    /// The reporting node, and the node that it misses.
+    std::vector<int> links;
+    const char* problems;
+  };
+  for (auto& x : {row{"---", {14, 52}, ""},
+                  {"---", {21}, "broken_link "},
+                  {"---", {12, 13}, "broken_link "},
+                  {"---", {12, 23, 31}, "no_majority "},
+                  {"d--", {12, 31}, "too_few_copies "},
+                  {"d--", {32}, "no_majority "}}) {
+    placed it;
+    it.create("123");
+    it.break_members(x.faults);
+    for (auto link : x.links)
+      it.state.broken_links[server_id(link / 10)].emplace(link % 10);
+    CHECK(it.problems() == x.problems);
+  }
+}
+
 TEST_CASE_FIXTURE(placed, "a problem says what has become of each member") {
   create("123");
   break_members("wf-");

@@ -26,7 +26,8 @@ std::string_view to_string(move_reason x) {
 
 std::string_view to_string(problem_kind x) {
   return name_among(x, {"halted", "no_majority", "no_place", "cannot_run",
-                        "too_few_copies", "move_given_up", "awaits_restore"});
+                        "too_few_copies", "move_given_up", "awaits_restore",
+                        "broken_link"});
 }
 
 } // namespace caf::raft::in_catalog

@@ -64,8 +64,8 @@ struct group_move {
 enum class problem_kind : uint8_t {
   /// The state machine of a member has thrown: see `mend_group`.
   halted,
-  /// Too many of its nodes are down, cannot store, or have lost their directories: see
-  /// `recover_here`.
+  /// Too many of its nodes are down, cannot store, do not reach each other, or have lost
+  /// their directories: see `recover_here`.
   no_majority,
   /// It has to leave a node, and no other one can take it.
   no_place,
@@ -77,6 +77,8 @@ enum class problem_kind : uint8_t {
   move_given_up,
   /// Its messages wait until a restore has ended.
   awaits_restore,
+  /// Two of its nodes do not reach each other, so it survives fewer failures than it should.
+  broken_link,
 };
 
 std::string_view to_string(problem_kind x);

@@ -33,6 +33,8 @@ task<> placement_job::run() {
     // A copy that gets no news would go on showing lost nodes as up.
     auto is_current = member && follows_catalog(*member);
     catalog_.node.running->set_overview(is_current ? plan_ : nullptr);
+    if (member)
+      watch_links(*member);
     auto leads = member && member->role == role_name::leader;
     if (leads)
       co_await lead(*member);
@@ -42,6 +44,15 @@ task<> placement_job::run() {
                    : cfg.election_timeout / 2;
     co_await in_actor::sleep_for(self, pause);
   }
+}
+
+/// Runs beside the loop, since a report that waits must not keep an old overview in use.
+task<> placement_job::watch_links(status own) {
+  auto report = links_.look(catalog_.state, own, now(self));
+  if (!report || std::exchange(reports_links_, true))
+    co_return;
+  std::ignore = co_await catalog_.commit(*report);
+  reports_links_ = false;
 }
 
 /// All nodes do this, so that a new leader goes on with the same timers.

@@ -178,6 +178,7 @@ verdict table::apply(index_t index, const update_directories& x) {
   for (auto [id, before] : std::exchange(directories, x.all))
     if (!x.all.contains(id) || x.all.at(id) != before) {
       disk_problems.erase(id);
+      broken_links.erase(id);
       stop_avoiding(id);
     }
   return {};
@@ -192,6 +193,15 @@ verdict table::apply(index_t index, const report_disk& x) {
     disk_problems[x.node] = x.problem;
   else if (disk_problems.erase(x.node) > 0)
     stop_avoiding_where_needed(x.node);
+  return {};
+}
+
+verdict table::apply(index_t index, const report_links& x) {
+  last = index;
+  if (x.broken.empty())
+    broken_links.erase(x.node);
+  else
+    broken_links[x.node] = x.broken;
   return {};
 }
 
@@ -315,6 +325,11 @@ overview table_v2::query(get_overview) const {
 bool table::avoids(group_id group, server_id node) const {
   auto i = avoided.find(group);
   return i != avoided.end() && i->second.contains(node);
+}
+
+bool table::misses(server_id node, server_id other) const {
+  auto i = broken_links.find(node);
+  return i != broken_links.end() && i->second.contains(other);
 }
 
 bool table::is_stalled(group_id group, server_id node) const {

@@ -4,8 +4,8 @@
 #include "caf/raft/cluster/catalog_table_v2.hpp"
 
 // The replicated state of the catalog. Beside the state of version 2, it has what tells a
-// member that works from one whose node is merely up: the directories and disks of the
-// nodes, the voters that do not catch up, and the nodes that have failed a group.
+// member that works from one whose node is merely up: the directories, disks and links
+// of the nodes, the voters that do not catch up, and the nodes that have failed a group.
 //
 // The types in this file are stored. A change of them needs another version.
 
@@ -29,6 +29,12 @@ struct report_stalled {
   group_id id;
   /// With the reasons, for people.
   std::map<server_id, std::string> voters{};
+};
+
+/// From a node: all nodes that are up, but to which it has no working link.
+struct report_links {
+  server_id node;
+  std::set<server_id> broken{};
 };
 
 /// A node at which the member of a group does not work, or makes no progress.
@@ -95,7 +101,7 @@ struct table
       table_v2,
       raft::list<update_directories, report_disk, avoid_nodes, report_stalled,
                  begin_restore, end_restore, report_backup, report_senders,
-                 forget_replaced, report_doubts>,
+                 forget_replaced, report_doubts, report_links>,
       raft::list<has_replaced>> {
   using table_v2::upgrade;
   void upgrade(const entry_info& entry, table_v2& old);
@@ -109,6 +115,7 @@ struct table
   verdict apply(index_t index, const mend_group& x);
   verdict apply(index_t index, const update_directories& x);
   verdict apply(index_t index, const report_disk& x);
+  verdict apply(index_t index, const report_links& x);
   verdict apply(index_t index, const avoid_nodes& x);
   verdict apply(index_t index, const report_stalled& x);
   verdict apply(index_t index, const begin_restore& x);
@@ -129,6 +136,9 @@ struct table
   bool avoids(group_id group, server_id node) const;
 
   bool is_stalled(group_id group, server_id node) const;
+
+  /// Returns whether a node has reported that its link to another node is broken.
+  bool misses(server_id node, server_id other) const;
 
   /// Returns whether messages from and to this group have to wait for a restore.
   bool awaits_restore(const std::string& name) const;
@@ -161,6 +171,8 @@ struct table
   /// The targets of the moves that later requests have replaced since a group's last record.
   /// The group may have begun such a move already.
   std::map<group_id, std::set<std::vector<server_id>>> withdrawn;
+  /// Has only the nodes with such links; see `report_links`.
+  std::map<server_id, std::set<server_id>> broken_links;
 
   /// Begins like the older versions, since all answer `whole_table`.
   template <class Archive>
@@ -169,7 +181,7 @@ struct table
        x.group_size, x.plans, x.least_version, x.runs_version_3, x.directories,
        x.disk_problems, x.avoided, x.stalled, x.restoring, x.has_restored,
        x.has_removed, x.backup_version, x.first_with_name, x.has_senders,
-       x.replaced, x.doubts, x.withdrawn);
+       x.replaced, x.doubts, x.withdrawn, x.broken_links);
   }
 
 private:

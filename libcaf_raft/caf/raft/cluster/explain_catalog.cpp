@@ -99,7 +99,8 @@ std::vector<finding> explain_catalog(const in_catalog::overview& from) {
   explain_problems(
     from, problem_kind::no_majority,
     {"group_without_majority", level, "has no majority",
-     "Start or repair its nodes. If their directories are lost for "
+     "Start or repair its nodes and their links. If their directories are lost "
+     "for "
      "good, run kvctl catalog recover NAME at a node that has "
      "a copy, or restore the group from a backup with --replace."},
     result);
@@ -116,6 +117,11 @@ std::vector<finding> explain_catalog(const in_catalog::overview& from) {
                     "Unless it moves or catches up: start, repair or retire "
                     "the nodes that have failed, or add a node."},
                    result);
+  explain_problems(
+    from, problem_kind::broken_link,
+    {"group_link_broken", level, "has a broken link",
+     "Check the network between these nodes before you stop any node."},
+    result);
   explain_problems(from, problem_kind::move_given_up,
                    {"move_given_up", level, "has not moved",
                     "Repair that node and repeat the move, or choose another."},

@@ -39,6 +39,24 @@ member_state judge_member(const table& state, const record& group,
                                              : member_state::learns;
 }
 
+void judge_links(const table& state, const record& group, group_health& to) {
+  auto stores = [&](server_id id) {
+    return to.members.at(id) >= member_state::halted;
+  };
+  for (auto& x : group.members.members)
+    for (auto& y : group.members.members)
+      if (state.misses(x.id, y.id) && stores(x.id) && stores(y.id))
+        to.broken_links.insert(std::minmax(x.id, y.id));
+  auto could_lead = [&](const member& x) {
+    auto is_reached = [&](server_id id) {
+      return stores(id) && !to.broken_links.contains(std::minmax(x.id, id));
+    };
+    return core::is_voter(group.members, x.id) && stores(x.id)
+           && core::is_quorum(group.members, is_reached);
+  };
+  to.can_commit = std::ranges::any_of(group.members.members, could_lead);
+}
+
 } // namespace
 
 group_health judge_group(const table& state, const record& group) {
@@ -51,14 +69,11 @@ group_health judge_group(const table& state, const record& group) {
     if (core::is_voter(group.members, x.id))
       halts.insert(details.machine.failed_entry);
   }
-  auto is_majority = [&](member_state least) {
-    return core::is_quorum(group.members, [&](server_id id) {
-      return result.members.at(id) >= least;
-    });
-  };
   result.wanted = wanted_copies(state, group);
-  result.has_data = is_majority(member_state::cannot_store);
-  result.can_commit = is_majority(member_state::halted);
+  result.has_data = core::is_quorum(group.members, [&](server_id id) {
+    return result.members.at(id) >= member_state::cannot_store;
+  });
+  judge_links(state, group, result);
   if (halts.size() == 1)
     result.halted_at = *halts.begin();
   return result;
@@ -117,6 +132,9 @@ std::string describe_group(const table& state, const record& group,
   for (auto [id, y] : x.members)
     if (y != member_state::works)
       result += "; " + describe_member(state, group, id, y);
+  for (auto [from, to] : x.broken_links)
+    result += fmt::format("; the link between nodes {} and {} is broken",
+                          from.value, to.value);
   return result;
 }
 

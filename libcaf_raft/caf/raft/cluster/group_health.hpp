@@ -55,8 +55,11 @@ struct group_health {
   size_t wanted = 0;
   /// A majority of the voters have their data, on nodes that answer.
   bool has_data = false;
-  /// A majority of the voters store entries.
+  /// A majority of the voters store entries, and one voter has links to such a majority.
   bool can_commit = false;
+  /// The broken links between members that store entries, each with the smaller id first.
+  /// They make no member broken, since it is not known which end is at fault.
+  std::set<std::pair<server_id, server_id>> broken_links;
   /// The entry at which all voters have halted; none if one may have got past it.
   entry_id halted_at{};
 

@@ -13,6 +13,7 @@ namespace {
 // In seconds, or in election timeouts if these are longer.
 constexpr int stuck_disk_after = 10;
 constexpr int stalled_voter_after = 10;
+constexpr int broken_link_after = 10;
 constexpr int late_start_after = 10;
 constexpr int stuck_move_after = 30;
 constexpr int next_try_after = 120;
@@ -47,6 +48,11 @@ std::pair<index_t, uint64_t> progress_of(const status& leader, server_id id) {
     if (x.to == id)
       result.second = x.stored;
   return result;
+}
+
+/// A node without groups has nothing to say to the other followers of the catalog.
+bool sends_node_heartbeats(const table& state, server_id id) {
+  return answers(state, id) && state.load.contains(id) && state.load.at(id) > 0;
 }
 
 std::string why_stalled(const status& leader, server_id id) {
@@ -167,6 +173,40 @@ stall_watch::look(const table& state, const record& group, const status& own,
       result.voters[id] = why_stalled(own, id);
   }
   return result.voters == known ? std::nullopt : std::optional{result};
+}
+
+// -- link_watch ---------------------------------------------------------------
+
+link_watch::link_watch(const options& cfg)
+  : patience_(stretched(broken_link_after, cfg.catalog.election_timeout)) {
+  // nop
+}
+
+std::optional<report_links>
+link_watch::look(const table& state, const status& own, time_point now) {
+  auto before = std::exchange(links_, {});
+  // A node that was held up has yet to read what the others have sent.
+  auto step = std::min<timespan>(now - std::exchange(last_look_, now),
+                                 patience_ / broken_link_after);
+  if (!state.runs_version_3 || !follows_catalog(own))
+    return std::nullopt;
+  report_links result{own.id};
+  auto known = state.broken_links.contains(own.id)
+                 ? state.broken_links.at(own.id)
+                 : result.broken;
+  for (auto& x : own.symptoms.connections) {
+    if (!sends_node_heartbeats(state, x.id))
+      continue;
+    auto& seen = links_[x.id] = {x.traffic.received_bytes};
+    auto last = before.contains(x.id) ? before.at(x.id) : seen;
+    if (x.connected && seen.received_bytes != last.received_bytes)
+      continue;
+    seen.silence = last.silence + step;
+    // The report of an earlier run holds until the link is seen working.
+    if (seen.silence >= patience_ || known.contains(x.id))
+      result.broken.insert(x.id);
+  }
+  return result.broken == known ? std::nullopt : std::optional{result};
 }
 
 // -- fault_watch --------------------------------------------------------------

@@ -73,6 +73,29 @@ private:
   std::map<server_id, progress_mark> marks_;
 };
 
+/// Finds the broken links of one node. The catalog's leader sees only its own links, and an
+/// idle group does not use its links at all.
+class link_watch {
+public:
+  explicit link_watch(const options& cfg);
+
+  /// Returns the report that is due; none if the table has just that.
+  /// @param own The status of this node's member of the catalog, with its connections.
+  std::optional<report_links> look(const table& state, const status& own,
+                                   time_point now);
+
+private:
+  struct link {
+    uint64_t received_bytes = 0;
+    /// For how long it has not been seen working.
+    timespan silence{};
+  };
+
+  timespan patience_;
+  time_point last_look_;
+  std::map<server_id, link> links_;
+};
+
 /// Finds the members of all groups that stay broken, and the nodes that deserve another try.
 class fault_watch {
 public:

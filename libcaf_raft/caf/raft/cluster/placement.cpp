@@ -71,6 +71,8 @@ public:
     for (auto& [name, x] : health_)
       if (x.copies < x.wanted && !named_.contains(name))
         note(state_.records.at(name), problem_kind::too_few_copies);
+      else if (!x.broken_links.empty() && x.can_commit)
+        note(state_.records.at(name), problem_kind::broken_link);
     result_.groups = state_.records.size();
     return std::move(result_);
   }
