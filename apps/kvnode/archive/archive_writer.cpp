@@ -27,6 +27,7 @@ constexpr raft::timespan longest_base_pause = std::chrono::seconds(60);
 constexpr auto most_time_cut_off = std::chrono::seconds(5);
 
 constexpr auto unfinished_base = "unfinished-base";
+constexpr auto damaged_base = "damaged-base";
 
 void flush_directory(const std::filesystem::path& path) {
   open_file{path, O_RDONLY | O_DIRECTORY}.flush();
@@ -82,6 +83,9 @@ void writer::take(applied_page page, raft::wall_time now) {
     }
     if (tidyings_.is_due(now))
       tidy(now);
+    // A member with another history must not change the archive.
+    if (check_ && !last_known_)
+      read_back(now);
     if (page.is_cut_off)
       give_way(page, now);
   });
@@ -89,7 +93,7 @@ void writer::take(applied_page page, raft::wall_time now) {
     flush(now);
   if (is_standing_by_ && inspections_.is_due(now))
     inspect(page.applied, now);
-  else if (next_ > page.applied && has_current_base(files_))
+  else if (next_ > page.applied && has_current_base(files_) && !check_)
     counts_.complete_at = now;
 }
 
@@ -141,7 +145,8 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
     return false;
   }
   std::filesystem::remove(path_ / unfinished_base);
-  auto before = std::exchange(files_, list(path_));
+  files_ = list(path_);
+  check_.reset();
   // The last process may have ended before it flushed.
   if (!files_.segments.empty())
     open_file{files_.segments.back().path, O_RDONLY}.flush();
@@ -157,10 +162,8 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
     cfg_.say(raft::log_level::info,
              fmt::format("archiving the log in {} from entry {} on",
                          path_.string(), next_.value));
-  // Without a newer base, no other member had a reason to remove the files that we know.
-  if (!before.bases.empty() && !files_.bases.empty()
-      && before.bases.back().path == files_.bases.back().path)
-    files_ = std::move(before);
+  if (has_current_base(files_))
+    check_.emplace(files_, cluster_, next_);
   tidy(now);
   return true;
 }
@@ -206,6 +209,7 @@ void writer::compare_last(applied_page& page) {
 /// The file for the gap comes first, so that a later process knows of it, too.
 void writer::skip_to(raft::index_t last, raft::wall_time now) {
   close_segment();
+  check_.reset();
   open_file{path_ / name_of("gap", last, now), O_WRONLY | O_CREAT}.flush();
   flush_directory(path_);
   next_ = last + 1;
@@ -261,6 +265,35 @@ std::optional<std::filesystem::path> writer::lost_file() const {
   return std::nullopt;
 }
 
+void writer::read_back(raft::wall_time now) {
+  switch (check_->step()) {
+    case chain_check::result::unfinished:
+      return;
+    case chain_check::result::intact:
+      return check_.reset();
+    case chain_check::result::base_is_damaged:
+      set_base_aside();
+      return begin_anew(
+        fmt::format("the newest base in {} is damaged", path_.string()), now);
+    case chain_check::result::is_incomplete:
+      return begin_anew(fmt::format("entry {} cannot be restored from {}",
+                                    check_->next().value, path_.string()),
+                        now);
+  }
+}
+
+void writer::set_base_aside() {
+  std::filesystem::rename(files_.bases.back().path, path_ / damaged_base);
+  files_.bases.pop_back();
+}
+
+void writer::begin_anew(const std::string& reason, raft::wall_time now) {
+  ++counts_.gaps;
+  cfg_.say(raft::log_level::warning,
+           reason + ". The archive goes on with a new base");
+  skip_to(next_ - 1, now);
+}
+
 void writer::tidy(raft::wall_time now) {
   tidyings_.last = now;
   if (!lock_->is_in_place() || (segment_ && !segment_->is_in_place()))
@@ -269,17 +302,9 @@ void writer::tidy(raft::wall_time now) {
   auto lost = lost_file();
   files_ = list(path_);
   if (lost && next_) {
-    ++counts_.gaps;
-    cfg_.say(
-      raft::log_level::warning,
-      fmt::format(
-        "{} was removed or shortened. The archive goes on with a new base",
-        lost->string()));
-    if (!files_.bases.empty() && files_.bases.back().path == *lost) {
-      std::filesystem::rename(*lost, path_ / "shortened-base");
-      files_.bases.pop_back();
-    }
-    return skip_to(next_ - 1, now);
+    if (!files_.bases.empty() && files_.bases.back().path == *lost)
+      set_base_aside();
+    return begin_anew(lost->string() + " was removed or shortened", now);
   }
   if (auto xs = expired_files(files_, cfg_.kept, now); !xs.empty()) {
     for (auto& x : xs)
@@ -316,6 +341,8 @@ void writer::end_base(const raft::result_of<raft::index_t>& index,
     std::filesystem::rename(path_ / unfinished_base,
                             path_ / name_of("base", *index, now));
     flush_directory(path_);
+    check_.reset();
+    std::filesystem::remove(path_ / damaged_base);
     cfg_.say(raft::log_level::info,
              fmt::format("the archive has a base at entry {}", index->value));
     // Then the log before the base can be removed by itself.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "kvnode/archive/applied_page.hpp"
+#include "kvnode/archive/archive_check.hpp"
 #include "kvnode/archive/archive_files.hpp"
 #include "kvnode/archive/archive_limits.hpp"
 
@@ -85,6 +86,9 @@ private:
   void append(raft::entries& xs, raft::wall_time now);
   void close_segment();
   std::optional<std::filesystem::path> lost_file() const;
+  void read_back(raft::wall_time now);
+  void set_base_aside();
+  void begin_anew(const std::string& reason, raft::wall_time now);
   void tidy(raft::wall_time now);
 
   settings cfg_;
@@ -97,6 +101,8 @@ private:
   /// As of the last call of `tidy`.
   listing files_;
   raft::index_t next_;
+  /// Set until the files that it has found at the opening are read back, or are not needed.
+  std::optional<chain_check> check_;
   /// The last entry that it has found in the files, until the member's is compared.
   std::optional<raft::entry> last_known_;
   /// Since when the member has been cut off.

@@ -418,6 +418,39 @@ TEST_CASE_FIXTURE(archived_member, "a file that is lost leads to a new base") {
   CHECK(keys_at() == "abcd");
 }
 
+TEST_CASE_FIXTURE(archived_member,
+                  "a new writer reads back what it continues") {
+  for (auto* key : {"a", "b", "c"}) {
+    put_each(key);
+    restart();
+  }
+  auto segment = files().segments.at(1);
+  auto base = files().bases.back();
+  auto is_intact = false;
+  SUBCASE("nothing has happened") {
+    is_intact = true;
+  }
+  SUBCASE("a segment is lost") {
+    fs::remove(segment.path);
+  }
+  SUBCASE("a segment is damaged") {
+    flip_bit(segment.path, segment.size / 2);
+  }
+  SUBCASE("the base is empty") {
+    fs::resize_file(base.path, 0);
+  }
+  SUBCASE("the base is damaged") {
+    flip_bit(base.path, base.size - 1);
+  }
+  copy(*writer);
+  copy(*writer);
+  CHECK((writer->counts().complete_at != raft::wall_time{}) == is_intact);
+  put_each("de");
+  CHECK(writer->counts().gaps == (is_intact ? 0 : 1));
+  CHECK(writer->counts().complete_at == now);
+  CHECK(keys_at() == "abcde");
+}
+
 TEST_CASE("an archive stays within its size") {
   archived_member x{{.bytes = 8000}};
   for (int i = 0; i < 300; ++i) {
