@@ -85,7 +85,8 @@ struct node_settings {
   tls_settings tls{};
   /// Verify all files at the start. If some are damaged, set all aside and get
   /// the data from the other members, provided that these can form a majority
-  /// (docs/operate/damage.md). Not for state machines that have a disk of their own.
+  /// (docs/operate/damage.md). A state machine with a database of its own must keep that
+  /// below `machine-state/` in the data directory.
   bool repair = false;
   /// If set, no space is reserved beyond this size of the log's file, which leaves
   /// the rest of the disk to snapshots. Called often, on the thread of the log.

@@ -49,7 +49,7 @@ struct follower {
   bool sleeps = false;
   /// This node takes no leadership that another member can take.
   bool drains = false;
-  /// Up to here we have acknowledged its entries, says the current leader.
+  /// The last entry that this member has acknowledged, according to the current leader.
   index_t credited{};
 };
 

@@ -105,7 +105,8 @@ public:
   ///          If the files cannot be used, the former certificate stays.
   result_of<bool> refresh();
 
-  /// Whether `refresh` cannot use what is on the disk. Any thread may ask.
+  /// Returns whether the former content is still in use because `refresh` has refused a
+  /// change on disk. Any thread may call this.
   bool is_outdated() const {
     return is_outdated_;
   }
