@@ -370,8 +370,8 @@ void votes(const status& x, findings& to) {
     to.add("vote_missing", info,
            "No answer yet to the request for a vote from {}.", text_of(silent))
       .advise(
-        "If this lasts, the process or the disk there hangs, since a vote is "
-        "sent when it is on disk, or the member has lost its directory. If "
+        "If this lasts, check the network, and whether the process or the disk "
+        "there hangs. The member may also have lost its directory. If "
         "most voters have lost theirs, the cluster needs a recovery, and a "
         "catalog a salvage.")
       .about(silent);
