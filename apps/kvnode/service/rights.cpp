@@ -73,7 +73,7 @@ bool keeps_role(const token_entry* token, const change_source* store) {
 
 bool is_withdrawn(const token_entry* token, const token_file* file) {
   return token != nullptr && token->user == 0 && file != nullptr
-         && std::ranges::count(*file->current(), *token) == 0;
+         && !file->has(*token);
 }
 
 std::optional<store_rights>

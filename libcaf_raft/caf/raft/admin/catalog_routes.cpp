@@ -212,7 +212,7 @@ plan backup_route(const groups_ptr& of, const routed_request& x) {
   std::function<bool()> is_allowed;
   if (x.token != nullptr)
     is_allowed = [token = *x.token, file = x.options.tokens] {
-      return std::ranges::count(*file->current(), token) > 0;
+      return file->has(token);
     };
   plan result;
   result.open = [of, is_allowed,

@@ -286,6 +286,10 @@ result_of<done> token_file::read(std::vector<std::string>* left_out) {
   return done{};
 }
 
+bool token_file::has(const token_entry& x) const {
+  return std::ranges::count(*current(), x) > 0;
+}
+
 result_of<bool> token_file::refresh() {
   auto result = file_.refresh([this] { return read(nullptr); });
   is_outdated_ = file_.are_refused();

@@ -88,6 +88,9 @@ public:
 
   std::shared_ptr<const token_list> current() const;
 
+  /// Returns whether the file still has this token, with the same rights.
+  bool has(const token_entry& x) const;
+
   /// A message for each token that `open` has left out: see `parse_tokens`.
   const std::vector<std::string>& left_out() const {
     return left_out_;
