@@ -472,6 +472,24 @@ TEST_CASE("an application hears when members start and end on its node") {
   CHECK(heard == "+a-a+a-a");
 }
 
+TEST_CASE("a removal returns when the group can serve nothing any more") {
+  for (auto by : {door::node, door::client}) {
+    with_group it;
+    it.lead_catalog_at_node_5();
+    it.call(5, create{"b", ids({3})}, by).value();
+    auto time_to_remove = [&](const std::string& name) {
+      auto begin = it.sim.now();
+      CHECK(it.call(5, in_catalog::remove{name}, by)->id);
+      return it.sim.now() - begin;
+    };
+    it.use(3, "b", add{}).value();
+    it.separate(3, {5});
+    // Node 3 hears of neither removal, but is only a minority of the first group.
+    CHECK(time_to_remove("a") < 1s);
+    CHECK(time_to_remove("b") >= 3s);
+  }
+}
+
 // -- placement ----------------------------------------------------------------
 
 TEST_CASE_FIXTURE(with_group, "nothing moves by itself unless the application "

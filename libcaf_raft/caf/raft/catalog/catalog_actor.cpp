@@ -1,6 +1,7 @@
 #include "caf/raft/catalog/catalog_actor.hpp"
 
 #include "caf/raft/catalog/disk_reporter.hpp"
+#include "caf/raft/catalog/former_group.hpp"
 #include "caf/raft/catalog/group_restorer.hpp"
 #include "caf/raft/catalog/member_duties.hpp"
 #include "caf/raft/catalog/placement_job.hpp"
@@ -75,6 +76,10 @@ public:
 
   void on(const open& x) {
     answer_with(self, open_group(x.name));
+  }
+
+  void on(const remove& x) {
+    answer_with(self, remove_and_wait(x));
   }
 
   void on(const get_overview& x) {
@@ -276,6 +281,27 @@ private:
       co_await members_.await_start(id, until::dispensable);
     }
     co_return members_.open(group);
+  }
+
+  /// A node that lags would otherwise serve the removed group to clients of the next group
+  /// with this name.
+  task<result_of<group_info>> remove_and_wait(remove x) {
+    find_group question{x.name};
+    auto found = co_await in_actor::request(own, question);
+    if (!found && found.error().code != errc::update_pending)
+      co_return found.error();
+    auto former = state.at(x.name);
+    // The copy may lag.
+    if (found
+        && (former.id != found->group.id
+            || former.info().nodes != found->group.nodes))
+      former = record_of(found->group);
+    auto result = co_await in_actor::request(own, x);
+    if (!result || !result->id)
+      co_return result;
+    auto check = await_end_of_group(self, node, std::move(former));
+    std::ignore = co_await check;
+    co_return result;
   }
 
   task<result_of<backup_sources>> list_sources() {

@@ -1,6 +1,7 @@
 #include "caf/raft/catalog/catalog_client.hpp"
 
 #include "caf/raft/catalog/catalog_requests.hpp"
+#include "caf/raft/catalog/former_group.hpp"
 #include "caf/raft/catalog/open_groups.hpp"
 
 #include <set>
@@ -33,12 +34,13 @@ public:
          remote_request_timeout,
          cluster_})),
       groups_({owner,
-               std::move(dial),
+               dial,
                types,
                {remote_request_timeout, /* covers_all_commands */ true},
                std::move(description),
                cluster_}),
-      given_(std::move(addresses)) {
+      given_(std::move(addresses)),
+      dial_(std::move(dial)) {
     own = typed_group<table>(client_);
   }
 
@@ -126,9 +128,19 @@ private:
   }
 
   task<result_of<group_info>> remove_and_close(remove x) {
+    auto found = co_await find(x.name);
+    if (!found && found.error().code != errc::update_pending)
+      co_return found.error();
     auto result = co_await in_actor::request(own, x);
-    if (result)
-      groups_.close_removed(result->id);
+    if (!result || !result->id)
+      co_return result;
+    groups_.close_removed(result->id);
+    if (found) {
+      auto check = await_end_of_group(self, dial_, record_of(found->group),
+                                      found->addresses,
+                                      settings{}.election_timeout);
+      std::ignore = co_await check;
+    }
     co_return result;
   }
 
@@ -183,6 +195,7 @@ private:
   open_groups groups_;
   /// The addresses that the application has named.
   std::vector<std::string> given_;
+  remote_dialer dial_;
   std::set<group_id> locating_;
   /// The number of handles at which `sweep` runs.
   size_t next_sweep_at_ = first_sweep_at;

@@ -72,7 +72,7 @@ public:
   void on(const retire_node& x);
   void on(const drop_versions& x);
 
-  template <core::one_of<list, remove, get_members, get_state, get_overview> T>
+  template <core::one_of<list, get_members, get_state, get_overview> T>
   void on(const T& x) {
     self->make_response_promise().delegate(own, x);
   }

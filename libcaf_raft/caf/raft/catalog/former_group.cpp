@@ -18,20 +18,25 @@ public:
   static constexpr const char* name = "raft.former_group";
 
   former_group_state(scheduled_actor* self, remote_dialer dial, record group,
+                     std::map<server_id, std::string> addresses,
                      timespan patience, receiver_of<outcome> reply_to)
     : self_(self),
       dial_(std::move(dial)),
       group_(std::move(group)),
+      addresses_(std::move(addresses)),
       deadline_(now(self) + patience),
       reply_to_(std::move(reply_to)) {
     for (auto& x : group_.members.members)
-      unconfirmed_.insert(x.id.value);
+      if (addresses_.contains(x.id))
+        unconfirmed_.insert(x.id.value);
     ask();
   }
 
   void on(wake msg) {
     if (!alarm_.take(msg))
       return;
+    if (!may_serve())
+      return finish({});
     if (now(self_) < deadline_)
       return ask();
     finish(fmt::format(
@@ -43,7 +48,7 @@ public:
 
   void on(const remote_found& msg) {
     for (auto id : unconfirmed_)
-      if (msg.link && msg.address == relay_address(server_id{id})) {
+      if (msg.link && msg.address == addresses_.at(server_id{id})) {
         remote_request probe{.id = id};
         probe.group = group_.id;
         probe.name = group_.name;
@@ -61,7 +66,7 @@ public:
   }
 
 private:
-  static constexpr timespan pause = std::chrono::milliseconds(100);
+  static constexpr timespan longest_pause = std::chrono::milliseconds(100);
 
   bool may_serve() const {
     // During a move, the group may already have other voters than its record.
@@ -75,8 +80,9 @@ private:
 
   void ask() {
     for (auto id : unconfirmed_)
-      dial_({relay_address(server_id{id}), actor_cast<handle>(self_)});
-    alarm_.ring_by(self_, now(self_) + pause);
+      dial_({addresses_.at(server_id{id}), actor_cast<handle>(self_)});
+    alarm_.ring_by(self_, now(self_) + pause_);
+    pause_ = std::min(2 * pause_, longest_pause);
   }
 
   void finish(std::string warning) {
@@ -87,28 +93,14 @@ private:
   scheduled_actor* self_;
   remote_dialer dial_;
   record group_;
+  std::map<server_id, std::string> addresses_;
   time_point deadline_;
+  timespan pause_ = std::chrono::milliseconds(2);
   receiver_of<outcome> reply_to_;
   /// The ids of the nodes that may still run a member.
   std::set<uint64_t> unconfirmed_;
   alarm<wake> alarm_;
 };
-
-/// @returns A warning, or an empty text if the group has ended.
-task<std::string> await_end_of_group(scheduled_actor* self, const host& node,
-                                     record former) {
-  awaited_reply<outcome> reply{self};
-  spawn_at<former_group_state>(self->system(), placement::scheduled,
-                               node.others.dial, std::move(former),
-                               3 * node.cfg.groups.election_timeout,
-                               reply.address());
-  auto result = co_await reply.get();
-  auto warning = result ? result->text
-                        : "The end of a former group is not checked.";
-  if (!warning.empty())
-    node.actors.say.warning(warning);
-  co_return warning;
-}
 
 bool has_lost_a_node(const table& state, const record& x) {
   return std::ranges::any_of(x.members.members, [&](auto& y) {
@@ -117,6 +109,40 @@ bool has_lost_a_node(const table& state, const record& x) {
 }
 
 } // namespace
+
+task<std::string> await_end_of_group(scheduled_actor* self, remote_dialer dial,
+                                     record former,
+                                     std::map<server_id, std::string> addresses,
+                                     timespan election_timeout) {
+  awaited_reply<outcome> reply{self};
+  spawn_at<former_group_state>(self->system(), placement::scheduled,
+                               std::move(dial), std::move(former),
+                               std::move(addresses), 3 * election_timeout,
+                               reply.address());
+  auto result = co_await reply.get();
+  co_return result ? result->text : "The end of a former group is not checked.";
+}
+
+task<std::string> await_end_of_group(scheduled_actor* self, const host& node,
+                                     record former) {
+  std::map<server_id, std::string> addresses;
+  for (auto& x : former.members.members)
+    addresses[x.id] = relay_address(x.id);
+  auto check = await_end_of_group(self, node.others.dial, std::move(former),
+                                  std::move(addresses),
+                                  node.cfg.groups.election_timeout);
+  auto warning = co_await check;
+  if (!warning.empty())
+    node.actors.say.warning(warning);
+  co_return warning;
+}
+
+record record_of(const group_info& x) {
+  record result{x.name, x.id, {.members = {}, .voters = x.nodes}};
+  for (auto id : x.nodes)
+    result.members.members.push_back({id, {}, {}});
+  return result;
+}
 
 task<std::string> await_replaced_groups(scheduled_actor* self,
                                         catalog_copy& catalog,
