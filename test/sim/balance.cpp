@@ -122,7 +122,10 @@ TEST_CASE("a node that drains gives all groups away, and takes none") {
   sim.run_for(8s);
   auto usual = sim.led_by(1);
   REQUIRE(usual >= 4);
+  auto has_told_first_caller = false;
+  sim.drain(one, true, [&] { has_told_first_caller = true; });
   CHECK(drains(sim, one, 500ms));
+  CHECK(has_told_first_caller);
   CHECK(sim.ask_each(one, request_kind::command, 1s) == 12);
   sim.run_for(8s);
   CHECK(sim.led_by(2) == 6);

@@ -144,7 +144,7 @@ public:
   /// @param limit How long to wait until this node leads no group. Not on the I/O
   ///              thread or in a state machine.
   /// @returns Whether the node drains and has reached that in time. The drain goes on
-  ///          either way.
+  ///          either way. Without a limit, the result says nothing.
   bool drain(bool on, timespan limit = timespan{});
 
   /// Transfers leadership of all groups, answers accepted requests, stores

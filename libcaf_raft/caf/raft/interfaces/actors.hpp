@@ -518,7 +518,7 @@ struct leadership_known {
 /// Begins or ends `node::drain`.
 struct drain_node {
   bool on = false;
-  /// Called once when the node leads no group, unless another request comes first.
+  /// Called once when the node leads no group, unless the drain is ended first.
   std::function<void()> done{};
 };
 

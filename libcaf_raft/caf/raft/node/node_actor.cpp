@@ -208,7 +208,7 @@ void node_state::on(const raft::add_group& msg) {
     post(self_, msg.server, x);
   // For a single group, node heartbeats would cost as much as its own.
   if (sends_node_heartbeats_)
-    post(self_, msg.server, node_heartbeats{drain_.on});
+    post(self_, msg.server, node_heartbeats{drains_});
   else if (routes_->servers.size() > 1)
     announce_node_heartbeats();
 }

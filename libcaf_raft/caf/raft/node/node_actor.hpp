@@ -221,7 +221,8 @@ private:
   /// The groups that this node leads, by their roles.
   std::map<role_actor, core::succession> led_;
   time_point next_balance_{};
-  drain_node drain_;
+  bool drains_ = false;
+  std::vector<std::function<void()>> when_drained_;
   /// None without a catalog.
   decltype(use_relay::relay) relay_;
   std::string told_waiting_for_;

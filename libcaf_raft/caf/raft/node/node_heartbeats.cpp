@@ -13,7 +13,7 @@ namespace caf::raft {
 void node_state::announce_node_heartbeats() {
   if (!std::exchange(sends_node_heartbeats_, true))
     post_self(self_, node_heartbeat_due{});
-  tell_servers(node_heartbeats{drain_.on});
+  tell_servers(node_heartbeats{drains_});
 }
 
 void node_state::on(node_heartbeat_due) {
@@ -30,7 +30,7 @@ void node_state::on(node_heartbeat_due) {
   if (abs(origin - std::exchange(clock_origin_, origin))
       > node_heartbeats_.interval())
     announce_node_heartbeats();
-  if (drain_.on || time >= next_balance_)
+  if (drains_ || time >= next_balance_)
     give_away_leaderships(time);
   wake_at(self_, time + node_heartbeats_.interval(), node_heartbeat_due{});
 }
@@ -54,7 +54,11 @@ void node_state::on(const leadership_known& msg) {
 }
 
 void node_state::on(const drain_node& msg) {
-  if (std::exchange(drain_, msg).on != msg.on)
+  if (!msg.on)
+    when_drained_.clear();
+  else if (msg.done)
+    when_drained_.push_back(msg.done);
+  if (std::exchange(drains_, msg.on) != msg.on)
     announce_node_heartbeats();
 }
 
@@ -64,16 +68,17 @@ void node_state::give_away_leaderships(time_point time) {
   next_balance_ = time
                   + std::max<timespan>(node_heartbeats_.timeout(),
                                        std::chrono::seconds(1));
-  auto limit = drain_.on ? drained_at_once : env_.balance_rate;
+  auto limit = drains_ ? drained_at_once : env_.balance_rate;
   for (auto& [leader, to] : balance::plan_transfers(
-         led_, node_heartbeats_.loads(time), drain_.on, limit, time)) {
+         led_, node_heartbeats_.loads(time), drains_, limit, time)) {
     led_[leader].not_before = next_balance_;
     // A request without a sender gets no answer.
     post(self_, leader,
          request_transfer{member_identity{}, term_t{}, request_id{}, to});
   }
-  if (led_.empty() && drain_.done)
-    std::exchange(drain_.done, nullptr)();
+  if (led_.empty())
+    for (auto& f : std::exchange(when_drained_, {}))
+      f();
 }
 
 } // namespace caf::raft
