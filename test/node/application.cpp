@@ -123,7 +123,9 @@ struct door {
 struct reset {};
 
 /// Has a codec that cannot decode it.
-struct unreadable {};
+struct unreadable {
+  bool can_be_encoded = true;
+};
 
 struct average {};
 
@@ -148,7 +150,9 @@ struct newer_counter {
 
 template <>
 struct caf::raft::codec<application::unreadable> {
-  static bytes encode(const application::unreadable&) {
+  static bytes encode(const application::unreadable& x) {
+    if (!x.can_be_encoded)
+      throw std::invalid_argument("unwritable");
     return {};
   }
 
@@ -740,6 +744,7 @@ TEST_CASE("a client with another state machine is refused") {
 
 TEST_CASE("a command that its codec cannot decode does not reach the log") {
   one_node<newer_counter> it;
+  CHECK(ask(it.group, unreadable{false}).error().text.ends_with("unwritable"));
   CHECK(ask(it.group, unreadable{}).error().code == errc::invalid_argument);
   CHECK(ask(it.group, add{1}));
 }

@@ -243,12 +243,30 @@ private:
     return {};
   }
 
+  /// Refuses the present request if its codec throws.
+  std::optional<bytes> encode(const request_type& type, const void* value) {
+    std::string text = "the request was not sent: its codec cannot encode it";
+    try {
+      return type.encode(value);
+    } catch (const std::exception& ex) {
+      text = text + ": " + ex.what();
+    } catch (...) {
+      // Other exceptions have no text.
+    }
+    self_->make_response_promise().deliver(
+      make_group_error(errc::invalid_argument, text));
+    return std::nullopt;
+  }
+
   bool take_command(const any_message& msg,
                     std::optional<as_client::once> how) {
     auto [type, value] = find_request(msg, requests_.commands);
     if (type == nullptr)
       return false;
-    submit request{.payload = type->encode(value)};
+    auto payload = encode(*type, value);
+    if (!payload)
+      return true;
+    submit request{.payload = std::move(*payload)};
     answer_of answer{.decode = type->decode, .is_of_command = true};
     if (!requests_.can_decode_command(request.payload))
       self_->make_response_promise().deliver(make_group_error(
@@ -266,9 +284,12 @@ private:
     auto [type, value] = find_request(msg, requests_.queries);
     if (type == nullptr)
       return false;
+    auto payload = encode(*type, value);
+    if (!payload)
+      return true;
     auto kind = mode.kind == read_as::kind::local ? request_kind::local_query
                                                   : request_kind::query;
-    ask(submit{.kind = kind, .payload = type->encode(value), .mode = mode},
+    ask(submit{.kind = kind, .payload = std::move(*payload), .mode = mode},
         answer_of{type->decode, with_stamp});
     return true;
   }
