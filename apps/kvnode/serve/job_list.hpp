@@ -27,8 +27,9 @@ struct job {
   reporter reports{};
   /// The process was told to stop. The member may serve a little longer.
   std::function<void()> wind_down = [] {};
-  /// The member stops next. Must return within the given time.
-  std::function<void(raft::timespan)> finish = [](raft::timespan) {};
+  /// The clients have their answers, unless these take long, and the member stops next. Must
+  /// return within the given time. May be null.
+  std::function<void(raft::timespan)> finish{};
 };
 
 enum class job_start : uint8_t { with_group, when_log_is_read };

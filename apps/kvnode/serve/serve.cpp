@@ -98,13 +98,20 @@ void report_left_out(const options& opts, const client_files& files,
 }
 
 /// @param passed The time since the signal.
-void stop(raft::node& node, http_server& http, raft::timespan passed) {
+void stop(raft::node& node, http_server& http, const std::vector<job>& jobs,
+          raft::timespan passed) {
   auto limit = std::max<raft::timespan>(stop_limit - passed, least_stop_limit);
   limit_stop(limit);
   // Stop accepting requests. Those that have arrived must reach the group
   // before it stops, since it answers what it has.
   http.finish();
   http.await_taken(http_stop_limit);
+  for (auto& x : jobs)
+    if (x.finish) {
+      http.await_end(http_stop_limit);
+      x.finish(http_stop_limit);
+      limit -= 2 * http_stop_limit;
+    }
   if (!node.stop(
         std::min<raft::timespan>(node_stop_limit, limit - 3 * http_stop_limit)))
     complain("the member did not shut down cleanly");
@@ -326,9 +333,7 @@ int serve_clients(const process_parts& process, raft::node& node,
           fmt::format("EXTEND_TIMEOUT_USEC={}",
                       std::chrono::microseconds{limit + 15s}.count()));
       });
-  for (auto& x : jobs)
-    x.finish(http_stop_limit);
-  stop(node, http, std::chrono::steady_clock::now() - since);
+  stop(node, http, jobs, std::chrono::steady_clock::now() - since);
   http_cfg.audit->write_counts();
   return has_files ? EXIT_SUCCESS
                    : complain("the next start will miss a file of values");
