@@ -101,7 +101,7 @@ export async function readMember(address, cluster) {
   const read = async (/** @type {string} */ path) => {
     const response = await fetch(
       withGroup(address ? `${address}${path}?cluster=${cluster}` : path, group),
-      {cache: 'no-store', credentials: 'omit', headers: authorization(),
+      {cache: 'no-store', credentials: 'same-origin', headers: authorization(),
        signal: AbortSignal.timeout(1500)});
     if (!response.ok)
       throw await refusal(response);

@@ -34,6 +34,9 @@ export class Contacts {
   /** Whether it says that the group does not run at its node. */
   lacksGroup = false;
 
+  /** Called when it belongs to another cluster than before. */
+  replaced = () => {};
+
   /** When it answered last, in milliseconds. */
   #homeAt = performance.now();
 
@@ -141,6 +144,12 @@ export class Contacts {
    * @param {boolean} isHome Whether it is from the member that serves this page.
    */
   #noteAnswer({status, explained}, asked, isHome) {
+    // After a restore, another cluster answers at the same addresses.
+    if (isHome && status.members.length && this.#cluster
+        && status.cluster_id !== this.#cluster) {
+      this.#forget();
+      this.replaced();
+    }
     const last = this.all.get(status.id);
     const at = performance.now();
     this.all.set(status.id, {status, explained, at, isUp: true, took: at - asked,

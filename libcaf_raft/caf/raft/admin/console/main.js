@@ -51,6 +51,7 @@ let past = new History();
 let log = new Log(draw, application.commandView);
 
 const contacts = new Contacts(new URL(location.href), restart, meet);
+contacts.replaced = forgetPast;
 const memberDialog = new MemberDialog(draw, {
   of: id => contacts.addressOf(id),
   place: () => hasList() ? link('members') : '',
@@ -264,14 +265,18 @@ function showPage() {
   requests.reading.show(offersJson && shown === 'send');
 }
 
+function forgetPast() {
+  past = new History();
+  log = new Log(draw, application.commandView);
+}
+
 /** Forgets all that is known about a group, if the address names another one. */
 function followGroup() {
   const before = linked;
   linked = groupIn(location.hash);
   if (linked === before || linked === usedGroup())
     return;
-  past = new History();
-  log = new Log(draw, application.commandView);
+  forgetPast();
   contacts.useGroup(linked);
   pages.reset(contacts.forbidden);
   memberDialog.reset();

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import {test} from 'node:test';
+
+import {Contacts} from '../../libcaf_raft/caf/raft/admin/console/contacts.js';
+
+test('the members of a former cluster are forgotten', async () => {
+  let status;
+  let credentials;
+  globalThis.fetch = async (url, options) => {
+    credentials = options.credentials;
+    const body = {...status, members: [{id: 1}], findings: []};
+    return {ok: true, json: async () => body};
+  };
+  const contacts = new Contacts(new URL('http://127.0.0.1/'), () => {}, () => {});
+  let replacements = 0;
+  contacts.replaced = () => ++replacements;
+  const knownAfter = async answer => {
+    status = answer;
+    contacts.ask();
+    await new Promise(resolve => setImmediate(resolve));
+    return [...contacts.all.keys()];
+  };
+  assert.deepEqual(await knownAfter({id: 1, term: 9, cluster_id: 'a'}), [1]);
+  assert.deepEqual(await knownAfter({id: 2, term: 9, cluster_id: 'a'}), [1, 2]);
+  assert.deepEqual(await knownAfter({id: 1, term: 1, cluster_id: 'b'}), [1]);
+  assert.equal(replacements, 1);
+  // A proxy in front of the member may need its cookie.
+  assert.equal(credentials, 'same-origin');
+});
