@@ -476,6 +476,7 @@ member_started local_members::start_event(group_info group,
 
 void local_members::add_watcher(const watch_members& msg) {
   // A weak reference, since watchers do not unsubscribe.
+  std::erase_if(watchers_, [](const weak_actor_ptr& x) { return !x.lock(); });
   watchers_.push_back(actor_cast<weak_actor_ptr>(msg.who));
   for (auto& [id, x] : all_)
     if (x.member)

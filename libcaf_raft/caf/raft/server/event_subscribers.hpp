@@ -15,13 +15,15 @@ public:
 
   /// Adds a subscriber without telling it anything.
   void add(const subscribe& msg) {
-    std::erase_if(all_, [](const weak_actor_ptr& x) { return !x.lock(); });
+    // An idle group publishes nothing, so this is where it forgets ended subscribers.
+    if (all_.size() == all_.capacity())
+      std::erase_if(all_, [](const weak_actor_ptr& x) { return !x.lock(); });
     all_.push_back(actor_cast<weak_actor_ptr>(msg.who));
   }
 
   /// @param now The present state, which is sent as one event of each kind.
   void add(const subscribe& msg, group_event now) {
-    all_.push_back(actor_cast<weak_actor_ptr>(msg.who));
+    add(msg);
     for (auto kind : {group_event::kind_t::role, group_event::kind_t::leader,
                       group_event::kind_t::commit}) {
       now.kind = kind;
