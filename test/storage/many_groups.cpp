@@ -216,6 +216,14 @@ TEST_CASE_FIXTURE(
     REQUIRE(files->finish(id));
     REQUIRE(files->take(id, head));
   }
+  SUBCASE("at the first attempt") {
+  }
+  SUBCASE("after an attempt that has failed") {
+    files->abandon(group);
+    fs::rename(dir / "snapshots", dir / "away");
+    CHECK(!files->drop(group));
+    fs::rename(dir / "away", dir / "snapshots");
+  }
   flush_recorder flushes;
   hooked recorded{flushes};
   REQUIRE(files->drop(group_id{2}));

@@ -35,6 +35,8 @@ enum snapshotter_timer : uint64_t {
   free_timer,
   /// Close readers that were not used for a while.
   forget_timer,
+  /// Repeat the removals of groups that have failed.
+  drop_timer,
 };
 
 std::string describe(const snapshot_head& x) {
@@ -202,10 +204,9 @@ public:
 
   void on(const drop_group& msg) {
     groups_.erase(msg.group);
-    if (auto ok = store_->drop(msg.group); !ok)
-      return fatal_(ok.error());
-    free_soon();
-    post(self_, msg.reply_to, stopped{});
+    if (auto ok = drop(msg); !ok)
+      say_.of_group(msg.group).error("cannot remove the files of the group: "
+                                     + ok.error().text + ". Retrying");
   }
 
   void on(const dispose&) {
@@ -213,6 +214,11 @@ public:
   }
 
   void on(const wake& msg) {
+    if (msg.generation == drop_timer) {
+      for (auto& x : std::exchange(failed_drops_, {}))
+        (void) drop(x);
+      return;
+    }
     if (msg.generation == free_timer) {
       frees_ = false;
       if (store_->free_some())
@@ -268,6 +274,20 @@ private:
     /// Most recently used first.
     std::list<reading> readers;
   };
+
+  /// A failure, as for lack of file descriptors, is no reason to end the other groups.
+  result_of<done> drop(const drop_group& msg) {
+    auto result = store_->drop(msg.group);
+    free_soon();
+    if (result) {
+      post(self_, msg.reply_to, stopped{});
+    } else {
+      if (failed_drops_.empty())
+        wake_at(self_, now(self_) + std::chrono::seconds(1), wake{drop_timer});
+      failed_drops_.push_back(msg);
+    }
+    return result;
+  }
 
   /// A transfer that was cut off is of no use once the log has brought the
   /// member as far.
@@ -403,6 +423,7 @@ private:
   logger say_;
   fatal_handler fatal_;
   std::map<group_id, group> groups_;
+  std::vector<drop_group> failed_drops_;
   /// The timers that are set.
   bool frees_ = false;
   bool forgets_ = false;

@@ -198,16 +198,18 @@ public:
   result_of<done> drop(group_id group) override {
     return guarded([&] {
       remove_unfinished(group, {});
-      auto known = groups_.extract(group);
-      auto& newest = known.mapped().newest;
-      if (newest)
-        removals_.take_over(removals::hold(newest->path()), newest);
-      if (newest || known.mapped().damage) {
+      auto& known = groups_[group];
+      if (known.newest || known.damage) {
+        auto held = known.newest ? removals::hold(known.newest->path())
+                                 : file{};
         for (auto& x : names_in(path_))
           if (x.group == group)
             fs::remove(path_of(x));
         sync_directory(path_);
+        removals_.take_over(std::move(held), known.newest);
       }
+      // Only now, so that the call can be repeated after a failure.
+      groups_.erase(group);
       return keep_types(fs::path{path_}.parent_path(), group, {}, false);
     });
   }
