@@ -55,42 +55,77 @@ void add_if_archive(std::vector<archived_cluster>& to,
     to.push_back({id, path, std::move(files)});
 }
 
-/// Returns the last revision up to a time. An entry with only the time of its archiving
-/// may be older than that, so the search goes on after it.
+/// Finds where an archive passes a time. The leaders' times count most. The others come from the
+/// clock of the archiving member, and an entry may be much older than its archiving.
+struct time_search {
+  raft::wall_time until;
+  /// The last entry up to `until`, and its time.
+  raft::index_t last{};
+  raft::wall_time reached{};
+  /// The command after `last`; not set if entries are missing in between.
+  std::optional<archive::timed_entry> later{};
+  bool has_gap = false;
+  /// A leader has dated a command after `until`.
+  bool has_passed = false;
+  /// The last command after that one which a leader has dated up to `until`.
+  raft::index_t last_after_jump{};
+
+  /// For a base that no log leads to.
+  void add(const archive::file& base) {
+    has_gap = true;
+    if (base.time <= until && !has_passed)
+      *this = {until, base.index, base.time};
+  }
+
+  void add(const archive::timed_entry& x) {
+    if (x.time > until) {
+      has_passed = has_passed || x.has_leaders_time;
+      if (!later && !has_gap)
+        later = x;
+    } else if (!has_passed) {
+      *this = {until, x.entry.index(), x.time};
+    } else if (x.has_leaders_time) {
+      last_after_jump = x.entry.index();
+    }
+  }
+};
+
+/// Returns the last revision up to a time. Reads the whole log, since a clock may have jumped.
 raft::index_t revision_at(const archived_cluster& from, raft::wall_time until,
                           std::vector<std::string>& findings) {
-  auto& bases = from.files.bases;
-  auto base = std::find_if(bases.rbegin(), bases.rend(),
-                           [&](auto& x) { return x.time <= until; });
-  if (base == bases.rend())
-    not_covered(from, "the archive begins at " + exact_time(bases[0].time));
-  auto result = base->index;
-  auto reached = base->time;
-  std::optional<archive::timed_entry> later;
+  time_search found{until};
   auto look_at = [&](const archive::timed_entry& x) {
-    if (x.entry.kind() != raft::entry_kind::command)
-      return true;
-    if (x.time <= until) {
-      result = x.entry.index();
-      reached = x.time;
-      later.reset();
-    } else if (!later) {
-      later = x;
-    }
-    return x.time <= until || !x.has_leaders_time;
+    if (x.entry.kind() == raft::entry_kind::command)
+      found.add(x);
+    return true;
   };
-  archive::read_log(from.files, from.id, base->index + 1, look_at);
+  for (raft::index_t next; auto& base : from.files.bases)
+    if (base.index >= next) {
+      found.add(base);
+      next = archive::read_log(from.files, from.id, base.index + 1, look_at);
+    }
+  auto& first = from.files.bases.front();
+  if (found.last_after_jump)
+    not_covered(
+      from,
+      fmt::format(
+        "a clock has jumped, so the log passes that time more than once. "
+        "Choose a revision from --until {} to --until {}",
+        std::max(found.last, first.index).value, found.last_after_jump.value));
+  if (found.reached == raft::wall_time{})
+    not_covered(from, "the archive begins at " + exact_time(first.time));
+  auto& later = found.later;
   if (!later)
     not_covered(from, fmt::format("the archive does not tell what happened "
                                   "between {} and that time. For the state "
                                   "before, use --until {}",
-                                  exact_time(reached), result.value));
+                                  exact_time(found.reached), found.last.value));
   findings.push_back(
     fmt::format("The first command that is left out is entry {}, {} at {}.",
                 later->entry.index().value,
                 later->has_leaders_time ? "appended" : "archived",
                 exact_time(later->time)));
-  return result;
+  return found.last;
 }
 
 /// Replays from the newest intact base that is not after `until`.

@@ -257,6 +257,27 @@ TEST_CASE_FIXTURE(archived_member, "a late archiving hides no earlier entry") {
   CHECK(keys_at(start + 15s) == "ab");
 }
 
+TEST_CASE("the leader's times count more than that of a base") {
+  archived_member x{{.age = 4s}};
+  for (auto [key, after] : {std::pair{"a", 10s}, {"b", 20s}, {"c", 30s}}) {
+    x.tell_time(start + after);
+    x.now += 2s;
+    x.put_each(key);
+  }
+  REQUIRE(x.files().bases.back().index == x.last());
+  CHECK(x.keys_at(start + 15s) == "a");
+}
+
+TEST_CASE_FIXTURE(archived_member,
+                  "a time that the log passes twice is refused") {
+  for (auto after : {10s, 900s, 20s, 30s}) {
+    tell_time(start + after);
+    put_each("a");
+  }
+  CHECK(keys_at(start + 15s) == "a");
+  CHECK(text(keys_at(start + 25s)) == Contains{"from --until 3 to --until 7"});
+}
+
 TEST_CASE_FIXTURE(archived_member, "skipped entries are archived empty") {
   restart({{term, index_t{3}}});
   put_each("abc");
