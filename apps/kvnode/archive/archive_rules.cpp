@@ -11,6 +11,13 @@ constexpr int bases_within_limits = 4;
 /// One of them may be damaged, or newer than the accident.
 constexpr size_t least_bases = 2;
 
+/// A base that is dated in the future is at least as old as the next one.
+raft::wall_time time_of_base(const listing& xs, size_t i, raft::wall_time now) {
+  while (xs.bases[i].time > now && i + 1 < xs.bases.size())
+    ++i;
+  return xs.bases[i].time;
+}
+
 } // namespace
 
 bool has_current_base(const listing& xs) {
@@ -26,8 +33,9 @@ bool is_base_due(const listing& xs, const limits& kept, raft::index_t last,
   uint64_t grown = 0;
   for (auto& x : xs.segments)
     grown += x.index > base.index ? x.size : 0;
+  // A clock that was ahead may have dated the base in the future.
   return last > base.index
-         && (now - base.time >= kept.age / bases_within_limits
+         && (abs(now - base.time) >= kept.age / bases_within_limits
              || grown >= std::max(kept.bytes / bases_within_limits, base.size));
 }
 
@@ -51,7 +59,8 @@ std::vector<file> expired_files(const listing& xs, const limits& kept,
       result.push_back(xs.gaps[gap]);
     // A base is needed for all moments before the next one.
     if (xs.bases.size() - base <= least_bases
-        || (bytes <= kept.bytes && now - xs.bases[base + 1].time <= kept.age))
+        || (bytes <= kept.bytes
+            && now - time_of_base(xs, base + 1, now) <= kept.age))
       break;
     remove(xs.bases[base]);
   }

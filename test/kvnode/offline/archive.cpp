@@ -517,6 +517,11 @@ TEST_CASE("the rules for bases and for removals") {
   CHECK(!is_due({5h, 200}, 50));
   xs.gaps.push_back(at(41, 3h, 0));
   CHECK(is_due({5h, 204}, 41));
+  xs.gaps.clear();
+  xs.bases[1].time = xs.bases[3].time = start + 900h;
+  CHECK(is_due({5h, 204}, 50));
+  CHECK(expired({2h, 999}) == "");
+  CHECK(expired({1h, 999}) == "10 20 11 22 ");
 }
 
 TEST_CASE("a moment is a revision, or a time with its zone") {
