@@ -32,7 +32,7 @@ chain_check::result chain_check::step() {
   } catch (const backup_file::unreadable&) {
     return result::base_is_damaged;
   } catch (const std::system_error&) {
-    return result::is_incomplete;
+    return base_ ? result::base_is_damaged : result::is_incomplete;
   }
 }
 

@@ -27,7 +27,6 @@ constexpr raft::timespan longest_base_pause = std::chrono::seconds(60);
 constexpr auto most_time_cut_off = std::chrono::seconds(5);
 
 constexpr auto unfinished_base = "unfinished-base";
-constexpr auto damaged_base = "damaged-base";
 
 void flush_directory(const std::filesystem::path& path) {
   open_file{path, O_RDONLY | O_DIRECTORY}.flush();
@@ -274,7 +273,9 @@ void writer::read_back(raft::wall_time now) {
     case chain_check::result::base_is_damaged:
       set_base_aside();
       return begin_anew(
-        fmt::format("the newest base in {} is damaged", path_.string()), now);
+        fmt::format("the newest base in {} is damaged or unreadable",
+                    path_.string()),
+        now);
     case chain_check::result::is_incomplete:
       return begin_anew(fmt::format("entry {} cannot be restored from {}",
                                     check_->next().value, path_.string()),
@@ -282,8 +283,11 @@ void writer::read_back(raft::wall_time now) {
   }
 }
 
+/// Keeps the file, since an error in reading it may pass.
 void writer::set_base_aside() {
-  std::filesystem::rename(files_.bases.back().path, path_ / damaged_base);
+  auto& base = files_.bases.back().path;
+  std::filesystem::rename(base,
+                          path_ / ("damaged-" + base.filename().string()));
   files_.bases.pop_back();
 }
 
@@ -342,7 +346,6 @@ void writer::end_base(const raft::result_of<raft::index_t>& index,
                             path_ / name_of("base", *index, now));
     flush_directory(path_);
     check_.reset();
-    std::filesystem::remove(path_ / damaged_base);
     cfg_.say(raft::log_level::info,
              fmt::format("the archive has a base at entry {}", index->value));
     // Then the log before the base can be removed by itself.
