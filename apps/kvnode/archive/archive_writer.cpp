@@ -143,7 +143,10 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
                            path_.string()));
     return false;
   }
-  std::filesystem::remove(path_ / unfinished_base);
+  // Some file systems make the writer of a base use a temporary name.
+  for (auto& x : std::filesystem::directory_iterator{path_})
+    if (x.path().filename().string().starts_with(unfinished_base))
+      std::filesystem::remove(x);
   files_ = list(path_);
   check_.reset();
   // The last process may have ended before it flushed.

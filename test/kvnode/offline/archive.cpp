@@ -472,6 +472,15 @@ TEST_CASE_FIXTURE(archived_member,
   CHECK(keys_at() == "abcde");
 }
 
+TEST_CASE_FIXTURE(archived_member, "a new writer removes the parts of a base") {
+  auto part
+    = files().bases.at(0).path.replace_filename("unfinished-base.partial-a");
+  fs::copy_file(files().bases.at(0).path, part);
+  restart();
+  archive();
+  CHECK(!fs::exists(part));
+}
+
 TEST_CASE("an archive stays within its size") {
   archived_member x{{.bytes = 8000}};
   for (int i = 0; i < 300; ++i) {
