@@ -51,8 +51,13 @@ std::vector<file> expired_files(const listing& xs, const limits& kept,
   size_t gap = 0;
   for (size_t base = 0; base < xs.bases.size(); ++base) {
     auto oldest = xs.bases[base].index;
+    // Somebody else has removed the base of these segments, and may bring it back.
+    auto is_spared = [&] {
+      return base == 0 && bytes <= kept.bytes
+             && now - xs.segments[segment + 1].time <= kept.age;
+    };
     for (; segment + 1 < xs.segments.size()
-           && xs.segments[segment + 1].index <= oldest + 1;
+           && xs.segments[segment + 1].index <= oldest + 1 && !is_spared();
          ++segment)
       remove(xs.segments[segment]);
     for (; gap < xs.gaps.size() && xs.gaps[gap].index < oldest; ++gap)

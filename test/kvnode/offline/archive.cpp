@@ -531,6 +531,11 @@ TEST_CASE("the rules for bases and for removals") {
   CHECK(is_due({5h, 204}, 50));
   CHECK(expired({2h, 999}) == "");
   CHECK(expired({1h, 999}) == "10 20 11 22 ");
+  // The log of lost bases stays within the limits.
+  xs.bases = {at(40, 3h, 10)};
+  CHECK(expired({3h, 210}) == "");
+  CHECK(expired({2h, 210}) == "11 ");
+  CHECK(expired({3h, 110}) == "11 22 ");
 }
 
 TEST_CASE("a moment is a revision, or a time with its zone") {
