@@ -218,6 +218,39 @@ std::string page_json(const part_result& from, uint64_t limit,
   return dump(result);
 }
 
+/// A member that has just started may learn only during the read that the store has a
+/// history. It then reads again, since a brief page lacks the revisions.
+template <class Show>
+plan brief_page(const kv_request& x, const read_keys& page, Show show) {
+  store_step brief{x, transaction{.success = {page}}, true};
+  if (brief.refusal)
+    return std::move(*brief.refusal);
+  auto on_reply = [&facts = x.facts, brief, show, page,
+                   first = std::string{page.keys.key},
+                   end = std::string{page.keys.end},
+                   token = x.token ? std::optional{*x.token} : std::nullopt](
+                    const store_reply& y) -> plan {
+    if (has_failed(y) || !facts.has_history())
+      return answer_maker(brief, show)(y);
+    auto again = page;
+    again.keys = {first, end};
+    store_step full{facts,
+                    token ? &*token : nullptr,
+                    transaction{.success = {again}},
+                    {.mode = brief.request.mode}};
+    full.is_stamped = brief.is_stamped;
+    return store_plan(std::move(full), show);
+  };
+  auto result
+    = plan_read([request = brief.request, on_reply](call_channel& to) {
+        ask_store(to, request, [&to, on_reply](const store_reply& y) {
+          carry_on(to, on_reply(y));
+        });
+      });
+  result.may_be_large = true;
+  return result;
+}
+
 /// @param revision Zero: the newest.
 plan list_at(const kv_request& x, uint64_t limit, version_t revision) {
   auto prefix = x.query.find("prefix").value_or("");
@@ -236,8 +269,9 @@ plan list_at(const kv_request& x, uint64_t limit, version_t revision) {
     return json_answer(page_json(from.transaction.parts.at(0), limit,
                                  revision ? revision : from.revision));
   };
-  return store_plan({x, transaction{.success = {page}}, !x.facts.has_history()},
-                    show);
+  if (!x.facts.has_history())
+    return brief_page(x, page, show);
+  return store_plan({x, transaction{.success = {page}}}, show);
 }
 
 /// Handles GET /kv: reads a page of keys, or what its parameters name.

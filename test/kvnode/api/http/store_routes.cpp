@@ -376,6 +376,16 @@ TEST_CASE("a list has the same pages with and without history") {
     CHECK_MESSAGE(page(query, true) == page(query, false), query);
 }
 
+TEST_CASE("a list has its revisions although its member has just started") {
+  routed_store x;
+  x.ask("PUT /kv/a", "v");
+  x.ask("PUT /kv/b", "v");
+  x.facts->changes = nullptr;
+  auto early = route(request_from("GET /kv?prefix=b"), x.options);
+  x.facts->changes = x.store.content;
+  CHECK(x.run(early) == x.ask("GET /kv?prefix=b"));
+}
+
 TEST_CASE("the store reads no more for a page than the page needs") {
   routed_store x;
   for (auto key : {"a", "b", "c", "d"})
