@@ -190,6 +190,9 @@ void value_store::copy_piece() {
     to.next_extent += to.copied_bytes == 0 ? 1 : 0;
   }
   if (parts.empty()) {
+    // Only a flush tells that a write has failed, so that the copy has wrong bytes.
+    if (!all.empty())
+      from.file->flush();
     ++to.next_source;
     to.next_extent = 0;
     return;

@@ -592,6 +592,22 @@ TEST_CASE("a store leaves the space that its next checkpoint needs") {
   CHECK(waits > 10);
 }
 
+TEST_CASE("the cleaner does not hide a write that has failed") {
+  memory_values files;
+  member_process x{files};
+  x.fill();
+  auto [number, first] = *files.named.begin();
+  first->has_lost_a_write = true;
+  for (auto i = 0; i < 60; ++i)
+    if (i % 10 != 0)
+      x.kv.one(delete_keys{{std::to_string(i)}});
+  x.kv.put("last", "");
+  x.forget_history();
+  CHECK(x.kv.shared->state()->values->trouble().cleaning.starts_with(
+    "cannot flush"));
+  CHECK(files.named.contains(number));
+}
+
 TEST_CASE("a short disk gets the space of scattered garbage back") {
   memory_values files;
   member_process x{files};

@@ -66,6 +66,8 @@ public:
     /// The pages that were written since the last flush, and the size at that time.
     std::set<size_t> unflushed{};
     size_t flushed_size = 0;
+    /// The disk has failed to write a page, which only a flush tells.
+    bool has_lost_a_write = false;
   };
 
   explicit memory_values(uint64_t seed = 1) : rng_(seed) {
@@ -183,6 +185,9 @@ private:
     }
 
     void flush() override {
+      if (content_->has_lost_a_write)
+        throw std::system_error{EIO, std::generic_category(),
+                                "cannot flush " + name()};
       content_->unflushed.clear();
       content_->flushed_size = size();
     }
