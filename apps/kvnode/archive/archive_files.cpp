@@ -72,18 +72,30 @@ size_t size_of_record(raft::bytes_view from) {
 }
 
 /// Gives the entries of a segment up to any damage, while `each` returns true.
+/// @param is_last In other segments, a bad sector counts as damage. In the last one it
+///                throws, since it would pass for the end of the archive.
 /// @returns The size of the blocks that it has given completely.
 template <class F>
-uint64_t read_segment(const file& segment, raft::cluster_id cluster, F each) {
+uint64_t read_segment(const file& segment, raft::cluster_id cluster,
+                      bool is_last, F each) {
   open_file from{segment.path, O_RDONLY};
+  auto read = [&](std::span<std::byte> to) {
+    try {
+      return from.read(to);
+    } catch (const std::system_error& x) {
+      if (is_last || x.code() != std::errc::io_error)
+        throw;
+      return false;
+    }
+  };
   auto index = segment.index;
   uint64_t result = 0;
   block_header head{};
-  while (from.read(std::as_writable_bytes(std::span{&head, 1}))
+  while (read(std::as_writable_bytes(std::span{&head, 1}))
          && head.is_intact(cluster) && head.first == index.value
          && head.size <= segment.size) {
     auto records = std::make_shared<raft::bytes>(head.size.value());
-    if (!from.read(*records))
+    if (!read(*records))
       break;
     for (raft::bytes_view rest = *records; !rest.empty(); ++index) {
       auto size = size_of_record(rest);
@@ -260,7 +272,7 @@ raft::index_t read_log(const listing& from, raft::cluster_id cluster,
   };
   for (size_t i = 0; goes_on && i < all.size() && all[i].index <= next; ++i)
     if (i + 1 == all.size() || all[i + 1].index > next)
-      read_segment(all[i], cluster, give);
+      read_segment(all[i], cluster, i + 1 == all.size(), give);
   return next;
 }
 
@@ -279,7 +291,8 @@ uint64_t unread_bytes(const listing& of, raft::cluster_id cluster) {
   if (of.segments.empty())
     return 0;
   auto& last = of.segments.back();
-  auto intact = read_segment(last, cluster, [](auto&, auto) { return true; });
+  auto intact = read_segment(last, cluster, true,
+                             [](auto&, auto) { return true; });
   return last.size - std::min(last.size, intact);
 }
 
