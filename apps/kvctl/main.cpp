@@ -4,6 +4,7 @@
 #include "kvctl/system/input.hpp"
 #include "kvctl/text/encoding.hpp"
 
+#include "kvnode/standard_streams.hpp"
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
@@ -148,6 +149,7 @@ command_result run(const std::vector<std::string>& args) {
 } // namespace
 
 int main(int argc, char** argv) {
+  kvnode::reserve_standard_streams();
   // The exit status must tell the outcome even if stdout is closed.
   std::signal(SIGPIPE, SIG_IGN);
   command_result end;

@@ -5,6 +5,7 @@
 #include "kvnode/process/rebuild.hpp"
 #include "kvnode/process/signals.hpp"
 #include "kvnode/serve/serve.hpp"
+#include "kvnode/standard_streams.hpp"
 
 #include <fmt/format.h>
 
@@ -88,6 +89,7 @@ int run(const argument_list& args) {
 } // namespace
 
 int main(int argc, char** argv) {
+  kvnode::reserve_standard_streams();
   // With glibc's allocator (CAF_RAFT_ALLOCATOR): memory is often freed by
   // another thread than the one that allocated it, so an arena for each thread
   // is of no use, and all but the first are slow to grow.

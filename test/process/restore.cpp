@@ -268,6 +268,14 @@ TEST_CASE("the manual's script puts any keys back into a running cluster") {
         != std::string::npos);
 }
 
+TEST_CASE("a closed standard output does not spoil a backup") {
+  archived_store x{1};
+  x.put("key", "saved");
+  x.run(fmt::format("'{}' --endpoints 127.0.0.1:{} backup file >&-", KVCTL_PATH,
+                    x.servers.http_port(1)));
+  CHECK(x.run("kvnode export file").says("saved"));
+}
+
 TEST_CASE("a restore that is refused writes nothing") {
   archived_store x{1};
   x.put("last", "before the stop");
