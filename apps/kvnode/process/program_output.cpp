@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -18,7 +19,10 @@ namespace {
 void write_all(int fd, std::string_view text) {
   while (!text.empty()) {
     auto n = ::write(fd, text.data(), text.size());
-    if (n < 0 && errno != EINTR)
+    // Another user of the pipe may have made it non-blocking.
+    if (pollfd space{fd, POLLOUT, 0}; n < 0 && errno == EAGAIN)
+      poll(&space, 1, -1);
+    else if (n < 0 && errno != EINTR)
       return;
     text.remove_prefix(n < 0 ? 0 : static_cast<size_t>(n));
   }
