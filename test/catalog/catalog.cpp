@@ -457,6 +457,9 @@ TEST_CASE_FIXTURE(cluster, "repair and recovery know that a group has members "
     .id = server_id{3}, .data_dir = directory(3), .repair = true};
   check_refused(offline::repair_directory(me, {}), errc::storage_failed,
                 "no majority");
+  std::filesystem::create_symlink("unmounted", me.data_dir + "/machine-state");
+  check_refused(offline::repair_directory(me, {}), errc::storage_failed,
+                "a link to nothing");
 }
 
 TEST_CASE_FIXTURE(cluster, "the catalog refuses what cannot work") {

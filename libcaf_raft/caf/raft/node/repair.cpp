@@ -3,6 +3,7 @@
 #include "caf/raft/cluster/admission.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/offline/stored_codec.hpp"
+#include "caf/raft/state_machine.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/examination.hpp"
 #include "caf/raft/storage/log_rewrite.hpp"
@@ -90,6 +91,13 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
   auto& path = cfg.data_dir;
   auto repair = [&]() -> result_of<uint64_t> {
     auto lock = storage::directory::open(path);
+    // Files on a disk that is not mounted yet are not lost.
+    for (auto* name : {"log", "journal", "snapshots", in_machine::state_folder})
+      if (auto x = std::filesystem::path{path} / name;
+          is_symlink(x) && !exists(x))
+        throw storage::unusable(x.string()
+                                + " is a link to nothing. Mount its disk, or "
+                                  "remove the link if that disk is lost");
     storage::settle_unfinished_cluster(path);
     if (storage::has_unfinished_cluster(path))
       throw storage::unusable(
