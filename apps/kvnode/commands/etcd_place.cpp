@@ -156,7 +156,8 @@ void check_not_a_copy(const etcd::flag_set& flags,
         && stored_address(flags, x.id) == x.address)
       throw std::runtime_error{fmt::format(
         "{} belongs to the member at {}, which --initial-cluster names beside "
-        "this one. If it is a copy, start with an empty directory. If that "
+        "this one. If you have mixed up the directories, swap them back. If it "
+        "is a copy, start with an empty directory. If that "
         "member has moved here, take its former address from the list",
         data_dir_of(flags), x.address)};
 }
