@@ -71,6 +71,12 @@ size_t size_of_record(raft::bytes_view from) {
                   raft::entry::header_size + (payload + 7) / 8 * 8);
 }
 
+/// Returns whether a gap follows the last segment.
+/// @pre There is a segment.
+bool ends_with_gap(const listing& xs) {
+  return !xs.gaps.empty() && xs.gaps.back().index >= xs.segments.back().index;
+}
+
 /// Gives the entries of a segment up to any damage, while `each` returns true.
 /// @param is_last In other segments, a bad sector counts as damage. In the last one it
 ///                throws, since it would pass for the end of the archive.
@@ -214,6 +220,10 @@ void open_file::flush() {
     fail("flush");
 }
 
+void open_file::drop_cache() const {
+  ::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED);
+}
+
 bool open_file::is_in_place() const {
   struct stat own = {};
   struct stat named = {};
@@ -272,7 +282,8 @@ raft::index_t read_log(const listing& from, raft::cluster_id cluster,
   };
   for (size_t i = 0; goes_on && i < all.size() && all[i].index <= next; ++i)
     if (i + 1 == all.size() || all[i + 1].index > next)
-      read_segment(all[i], cluster, i + 1 == all.size(), give);
+      read_segment(all[i], cluster, i + 1 == all.size() && !ends_with_gap(from),
+                   give);
   return next;
 }
 
@@ -291,15 +302,14 @@ uint64_t unread_bytes(const listing& of, raft::cluster_id cluster) {
   if (of.segments.empty())
     return 0;
   auto& last = of.segments.back();
-  auto intact = read_segment(last, cluster, true,
+  auto intact = read_segment(last, cluster, !ends_with_gap(of),
                              [](auto&, auto) { return true; });
   return last.size - std::min(last.size, intact);
 }
 
 bool has_entries_after_damage(const listing& of, raft::cluster_id cluster) {
   auto unread = unread_bytes(of, cluster);
-  if (unread == 0
-      || (!of.gaps.empty() && of.gaps.back().index >= of.segments.back().index))
+  if (unread == 0 || ends_with_gap(of))
     return false;
   // Only up to the listed size: a running member may have appended since.
   auto& last = of.segments.back();

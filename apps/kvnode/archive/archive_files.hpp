@@ -65,6 +65,9 @@ public:
 
   void flush();
 
+  /// Makes later reads ask the disk. After a failed flush, the cache has bytes that the disk lacks.
+  void drop_cache() const;
+
   /// @returns False if another object has the lock.
   bool try_lock();
 

@@ -149,13 +149,7 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
       std::filesystem::remove(x);
   files_ = list(path_);
   check_.reset();
-  // The last process may have ended before it flushed.
-  if (!files_.segments.empty())
-    open_file{files_.segments.back().path, O_RDONLY}.flush();
-  if (auto last = last_index(files_, cluster_))
-    next_ = last + 1;
-  else
-    skip_to(page.applied, now);
+  find_end(page.applied, now);
   read_log(files_, cluster_, next_ - 1, [this](const timed_entry& x) {
     last_known_ = x.entry;
     return false;
@@ -168,6 +162,30 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
     check_.emplace(files_, cluster_, next_);
   tidy(now);
   return true;
+}
+
+/// Sets `next_` to the entry after those that are on the disk.
+void writer::find_end(raft::index_t applied, raft::wall_time now) {
+  // The last writer may have ended before it flushed, or have failed to flush.
+  if (!files_.segments.empty()) {
+    open_file segment{files_.segments.back().path, O_RDONLY};
+    segment.flush();
+    segment.drop_cache();
+  }
+  raft::index_t last;
+  try {
+    last = last_index(files_, cluster_);
+  } catch (const std::system_error& x) {
+    if (x.code() != std::errc::io_error
+        || applied < files_.segments.back().index)
+      throw;
+    next_ = applied + 1;
+    return begin_anew(x.what(), now);
+  }
+  if (last)
+    next_ = last + 1;
+  else
+    skip_to(applied, now);
 }
 
 /// A member that is cut off must not keep the others from writing a shared directory.

@@ -79,6 +79,7 @@ private:
   void attempt(raft::wall_time now, F f);
 
   bool open(const applied_page& page, raft::wall_time now);
+  void find_end(raft::index_t applied, raft::wall_time now);
   void inspect(raft::index_t applied, raft::wall_time now);
   void give_way(const applied_page& page, raft::wall_time now);
   void compare_last(applied_page& page);
