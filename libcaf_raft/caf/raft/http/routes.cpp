@@ -132,6 +132,11 @@ plan find_plan(const http_request& request, const route_options& options) {
   if (row == nullptr && !api_path && options.gateway)
     if (auto result = options.gateway(request))
       return unless_foreign(std::move(*result), request, options);
+  // The paths of the gateway have no rows.
+  if (row == nullptr && !api_path && !options.fallback && options.gateway
+      && request.method == http_method::options)
+    return preflight(routing::any_method, *query,
+                     find_origin(request, options.origins) != nullptr);
   if (row == nullptr && (api_path || !options.fallback))
     return error_answer(404, "not_found", options.no_route);
   auto& found = row != nullptr ? *row : *options.fallback;

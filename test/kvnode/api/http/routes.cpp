@@ -308,3 +308,11 @@ TEST_CASE("below /_api/, no path is a key or a member") {
     },
     "v");
 }
+
+TEST_CASE("the gateway gets an answer to its preflight without bare keys") {
+  auto options = routes_for();
+  options.fallback.reset();
+  options.gateway = [](const auto&) { return std::optional<plan>{}; };
+  CHECK(describe(route(request_from("OPTIONS /v3/kv/put"), options))
+          .starts_with("204 allow"));
+}
