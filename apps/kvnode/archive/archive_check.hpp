@@ -21,6 +21,10 @@ public:
   /// @pre All earlier steps were `unfinished`.
   result step();
 
+  const std::filesystem::path& base() const {
+    return files_.bases.back().path;
+  }
+
   /// The first entry after the base that was not found yet.
   raft::index_t next() const {
     return next_;

@@ -292,7 +292,7 @@ void writer::read_back(raft::wall_time now) {
     case chain_check::result::intact:
       return check_.reset();
     case chain_check::result::base_is_damaged:
-      set_base_aside();
+      set_base_aside(check_->base());
       return begin_anew(
         fmt::format("the newest base in {} is damaged or unreadable",
                     path_.string()),
@@ -304,9 +304,10 @@ void writer::read_back(raft::wall_time now) {
   }
 }
 
-/// Keeps the file, since an error in reading it may pass.
-void writer::set_base_aside() {
-  auto& base = files_.bases.back().path;
+/// Has no effect unless this is the newest base. Keeps the file, since an error in reading it may pass.
+void writer::set_base_aside(const std::filesystem::path& base) {
+  if (files_.bases.empty() || files_.bases.back().path != base)
+    return;
   std::filesystem::rename(base,
                           path_ / ("damaged-" + base.filename().string()));
   files_.bases.pop_back();
@@ -327,8 +328,7 @@ void writer::tidy(raft::wall_time now) {
   auto lost = lost_file();
   files_ = list(path_);
   if (lost && next_) {
-    if (!files_.bases.empty() && files_.bases.back().path == *lost)
-      set_base_aside();
+    set_base_aside(*lost);
     return begin_anew(lost->string() + " was removed or shortened", now);
   }
   if (auto xs = expired_files(files_, cfg_.kept, now); !xs.empty()) {

@@ -88,7 +88,7 @@ private:
   void close_segment();
   std::optional<std::filesystem::path> lost_file() const;
   void read_back(raft::wall_time now);
-  void set_base_aside();
+  void set_base_aside(const std::filesystem::path& base);
   void begin_anew(const std::string& reason, raft::wall_time now);
   void tidy(raft::wall_time now);
 
