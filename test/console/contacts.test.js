@@ -4,17 +4,17 @@ import {test} from 'node:test';
 import {Contacts} from '../../libcaf_raft/caf/raft/admin/console/contacts.js';
 
 test('the members of a former cluster are forgotten', async () => {
-  let status;
+  let status = {};
   let credentials;
-  globalThis.fetch = async (url, options) => {
-    credentials = options.credentials;
+  globalThis.fetch = async (_, options) => {
+    credentials = options?.credentials;
     const body = {...status, members: [{id: 1}], findings: []};
-    return {ok: true, json: async () => body};
+    return /** @type {Response} */ ({ok: true, json: async () => body});
   };
   const contacts = new Contacts(new URL('http://127.0.0.1/'), () => {}, () => {});
   let replacements = 0;
   contacts.replaced = () => ++replacements;
-  const knownAfter = async answer => {
+  const knownAfter = async (/** @type {object} */ answer) => {
     status = answer;
     contacts.ask();
     await new Promise(resolve => setImmediate(resolve));
