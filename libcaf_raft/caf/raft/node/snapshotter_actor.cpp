@@ -275,7 +275,7 @@ private:
     std::list<reading> readers;
   };
 
-  /// A failure, as for lack of file descriptors, is no reason to end the other groups.
+  /// Tries again later if it fails. A lack of file descriptors must not end the other groups.
   result_of<done> drop(const drop_group& msg) {
     auto result = store_->drop(msg.group);
     free_soon();
