@@ -245,16 +245,17 @@ private:
 
   /// Refuses the present request if its codec throws.
   std::optional<bytes> encode(const request_type& type, const void* value) {
-    std::string text = "the request was not sent: its codec cannot encode it";
+    std::string cause;
     try {
       return type.encode(value);
     } catch (const std::exception& ex) {
-      text = text + ": " + ex.what();
+      cause = std::string{": "} + ex.what();
     } catch (...) {
       // Other exceptions have no text.
     }
-    self_->make_response_promise().deliver(
-      make_group_error(errc::invalid_argument, text));
+    self_->make_response_promise().deliver(make_group_error(
+      errc::invalid_argument,
+      "the request was not sent: its codec cannot encode it" + cause));
     return std::nullopt;
   }
 
