@@ -143,6 +143,17 @@ TEST_CASE_FIXTURE(open_connection,
   CHECK(opener.downs().at(0).reason.starts_with("peer is not reading: "));
 }
 
+TEST_CASE_FIXTURE(open_connection,
+                  "a connection that leads nowhere ends without any load") {
+  for (int i = 0; i < 3; ++i) {
+    exchange();
+    opener.process.run_for(2 * outgoing_connection::patience);
+    CHECK(opener.downs().empty());
+  }
+  opener.process.run_for(outgoing_connection::patience);
+  CHECK(opener.downs().size() == 1);
+}
+
 TEST_CASE_FIXTURE(open_connection, "a malformed part ends the connection") {
   SUBCASE("on the urgent lane") {
     CHECK(complaint_about(part_on(lane::urgent, numbered(1)))

@@ -176,10 +176,11 @@ TEST_CASE("a link that was full in between is not disconnected") {
   both.shake_hands();
   auto& opener = both.opener;
   for (int i = 0; i < 3; ++i) {
+    both.exchange();
     opener.stream->stuck = max_outstanding_bytes + 1;
     opener.send(heartbeat_frame(1));
     opener.stream->stuck = max_outstanding_bytes;
-    opener.process.run_for(outgoing_connection::patience);
+    opener.process.run_for(2 * outgoing_connection::patience);
   }
   CHECK(opener.downs().empty());
 }

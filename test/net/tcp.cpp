@@ -93,7 +93,8 @@ struct stuck_member : two_sides {
     REQUIRE(listener.listen(1));
     address = listener.addresses().front();
     tcp_socket door{listener.release().front()};
-    constexpr int little = 4096;
+    // Holds the first window, so that the kernel does not end the connection first.
+    constexpr int little = 32 << 10;
     REQUIRE(setsockopt(door.fd(), SOL_SOCKET, SO_RCVBUF, &little, sizeof little)
             == 0);
     out = connect();

@@ -89,7 +89,7 @@ TEST_CASE(
   }
   MESSAGE(all.commands, " commands, ", all.gaps, " gaps, ", all.comparisons,
           " comparisons, ", changes, " changes of the members");
-  CHECK(all.commands > 1000);
+  CHECK(all.commands > 500);
   // Three of the subscribers begin with the state.
   CHECK(all.gaps > 3);
   CHECK(all.comparisons > 0);

@@ -14,6 +14,9 @@ namespace {
 
 constexpr size_t kibibyte = 1 << 10;
 
+/// A mark that the window does not know of. It only asks whether the other side reads.
+constexpr uint64_t probe_position = UINT64_MAX;
+
 std::string refusal_text(const refusal& error) {
   // In the order of `refusal_reason`. The decoder accepts no other numbers.
   constexpr std::array reasons{
@@ -92,8 +95,11 @@ void outgoing_connection::on_bytes(bytes_view arrived) {
 
 void outgoing_connection::on_frame(const wire::received_frame& frame) {
   if (frame.type == wire::frame_type::mark
-      && lanes_.window().reported(frame.number(), now(self_)))
+      && ((is_up() && frame.number() == probe_position)
+          || lanes_.window().reported(frame.number(), now(self_)))) {
+    unanswered_probes_ = 0;
     return;
+  }
   auto unexpected = "unexpected message: expected an answer to the hello";
   if (frame.type != wire::frame_type::node)
     return close(unexpected);
@@ -118,6 +124,7 @@ void outgoing_connection::on_welcome(const welcome& msg) {
     return close("cannot be reached with TLS: " + tls_problem.error().text,
                  refusal{refusal_reason::wrong_id, tls_problem.error().text});
   state_ = state_t::up;
+  wake_at(self_, now(self_) + patience, wake{patience_timer});
   post(self_, owner_,
        link_up{.remote = {msg.id, msg.incarnation},
                .cluster = msg.cluster,
@@ -145,20 +152,19 @@ void outgoing_connection::write_waiting() {
     while (auto frame = lanes_.next(time))
       stream_.out(frame);
   }
-  if (!taken_)
-    watch_progress();
 }
 
-/// Closes the connection if it is full and the other side has read nothing
-/// since the last call. Calls itself again while the connection is full.
+/// Closes the connection if the other side has stopped reading. The kernel's probes
+/// cannot show that, since a proxy answers them even if it leads nowhere.
 void outgoing_connection::watch_progress() {
-  if (!is_up()
-      || (waiting() == 0 && stream_.outstanding() <= max_outstanding_bytes))
-    return taken_.reset();
-  auto taken = lanes_.window().read();
-  if (std::exchange(taken_, taken) == taken)
+  if (!is_up())
+    return;
+  auto is_full = waiting() > 0 || stream_.outstanding() > max_outstanding_bytes;
+  if (unanswered_probes_ >= (is_full ? 1 : 2))
     return close(fmt::format("peer is not reading: {} KiB queued",
                              (waiting() + stream_.outstanding()) / kibibyte));
+  ++unanswered_probes_;
+  stream_.out(wire::make_frame(wire::frame_type::mark, probe_position));
   wake_at(self_, now(self_) + patience, wake{patience_timer});
 }
 

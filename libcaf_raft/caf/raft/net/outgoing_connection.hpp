@@ -16,7 +16,7 @@
 
 namespace caf::raft {
 
-/// Above this, the connection is closed if the other side stops reading.
+/// Above this, a connection counts as full.
 inline constexpr size_t max_outstanding_bytes = 64 << 20;
 
 /// A connection that we opened: we send a hello, the other side answers with
@@ -56,8 +56,8 @@ public:
   }
 
   /// How long the other side may read nothing while frames wait for the window, or
-  /// more than `max_outstanding_bytes` are queued. Longer than any round trip with
-  /// which a handshake succeeds.
+  /// more than `max_outstanding_bytes` are queued. Otherwise it has twice as long.
+  /// Longer than any round trip with which a handshake succeeds.
   static constexpr timespan patience = std::chrono::seconds(3);
 
   /// Handles `handshake_timer`, `round_trip_timer` and `patience_timer`; others
@@ -103,9 +103,8 @@ private:
   bool has_answer_ = false;
   bool has_content_ = false;
   bool is_web_server_ = false;
-  /// How many bytes the other side had taken at the last check. Set while the timer
-  /// for `patience` runs.
-  std::optional<uint64_t> taken_;
+  /// How many probes were sent since the last report of any mark.
+  unsigned unanswered_probes_ = 0;
 };
 
 } // namespace caf::raft
