@@ -165,12 +165,17 @@ listing list(const std::filesystem::path& directory) {
       continue;
     auto index = parse_number(name.substr(kind.size() + 1, name_digits));
     auto time = parse_number(name.substr(name.size() - name_digits));
+    if (!index || !time)
+      continue;
+    std::error_code error;
+    auto size = x.file_size(error);
     // A running member may remove a file at any time.
-    std::error_code is_gone;
-    auto size = x.file_size(is_gone);
-    if (index && time && !is_gone)
-      to->push_back(
-        {raft::index_t{*index}, from_nanoseconds(*time), x.path(), size});
+    if (error == std::errc::no_such_file_or_directory && !x.is_symlink())
+      continue;
+    if (error)
+      throw std::system_error{error, "cannot read " + x.path().string()};
+    to->push_back(
+      {raft::index_t{*index}, from_nanoseconds(*time), x.path(), size});
   }
   for (auto* xs : {&result.bases, &result.segments, &result.gaps})
     std::sort(xs->begin(), xs->end(), [](auto& x, auto& y) {

@@ -42,6 +42,7 @@ struct listing {
 };
 
 /// Ignores files with other names.
+/// @throws std::system_error rather than leaving out a file, which may be the newest.
 listing list(const std::filesystem::path& directory);
 
 /// @param kind `base`, `log` or `gap`.

@@ -64,8 +64,12 @@ struct archive_tour {
     archive::listing before{{}, from.files.segments, {}};
     std::erase_if(before.segments,
                   [&](auto& x) { return x.index > gap->index; });
-    return (before.segments.empty() || before.segments.back().index <= first)
-           && !archive::has_entries_after_damage(before, from.id);
+    try {
+      return (before.segments.empty() || before.segments.back().index <= first)
+             && !archive::has_entries_after_damage(before, from.id);
+    } catch (const std::system_error&) {
+      return false;
+    }
   }
 
   void show_hole(const archived_cluster& from, raft::index_t first,

@@ -182,6 +182,16 @@ TEST_CASE_FIXTURE(archived_member, "damage before the end is no early end") {
   }
 }
 
+TEST_CASE_FIXTURE(archived_member, "a segment out of reach is no early end") {
+  put_each("a");
+  auto segment = files().segments.at(0).path;
+  for (auto& target : {segment, segment.parent_path() / "nothing"}) {
+    fs::remove(segment);
+    fs::create_symlink(target, segment);
+    CHECK(text(keys_at()) == Contains{"cannot read"});
+  }
+}
+
 TEST_CASE_FIXTURE(archived_member, "a gap is logged and never crossed") {
   put_each("a");
   put("b");
