@@ -92,7 +92,7 @@ std::vector<std::string> repair_folders(const std::string& directory,
   std::error_code ignored;
   for (auto& x : std::filesystem::directory_iterator{directory, ignored})
     if (x.path().filename().string().starts_with(repair_folder_prefix)
-        && exists(x.path() / "log", ignored)
+        && exists(x.path() / "log")
         && std::ranges::none_of(named, [&](auto& y) {
              return std::filesystem::equivalent(x.path(), y, ignored);
            }))

@@ -85,10 +85,9 @@ void save_note(const std::string& data_dir, const restore_note& x) {
 
 std::optional<restore_note> load_note(const std::string& data_dir) {
   auto path = note_in(data_dir);
-  std::error_code ignored;
-  auto has_state = std::filesystem::exists(state_folder_in(data_dir), ignored)
-                   || std::filesystem::exists(mark_in(data_dir), ignored);
-  if (!has_state && !std::filesystem::exists(path, ignored))
+  auto has_state = member_has(state_folder_in(data_dir))
+                   || member_has(mark_in(data_dir));
+  if (!has_state && !member_has(path))
     return std::nullopt;
   restore_note x;
   std::ifstream file{path};
@@ -267,8 +266,7 @@ void mark_as_restored(raft::offline::first_member& member,
 }
 
 void refuse_unsettled_restore(const std::string& data_dir) {
-  if (std::error_code ignored;
-      std::filesystem::exists(mark_in(data_dir), ignored))
+  if (member_has(mark_in(data_dir)))
     throw std::runtime_error{
       fmt::format("{} has restored data, but no matching file `restored`. If "
                   "the restore has only just ended, start again. Otherwise "
@@ -294,8 +292,7 @@ std::optional<std::string> folder_of_restored(const std::string& data_dir) {
 }
 
 std::string folder_with_data(const std::string& data_dir) {
-  std::error_code ignored;
-  if (!std::filesystem::exists(state_folder_in(data_dir), ignored))
+  if (!member_has(state_folder_in(data_dir)))
     return data_dir;
   auto own = raft::offline::membership_of(data_dir);
   if (!own || !own->initial)

@@ -45,6 +45,14 @@ std::string command_of_process() {
 
 } // namespace
 
+bool member_has(const std::string& path) {
+  std::error_code error;
+  auto result = std::filesystem::exists(path, error);
+  if (error && error != std::errc::permission_denied)
+    throw std::system_error{error, "cannot read " + path};
+  return result;
+}
+
 void write_for_member(const std::string& path, std::string_view text) {
   caf::raft::in_backup::new_file note{path};
   note.write(text);
@@ -70,8 +78,7 @@ void leave_origin_note(const std::string& data_dir, const std::string& action,
 }
 
 bool has_origin_note(const std::string& data_dir) {
-  std::error_code ignored;
-  return std::filesystem::exists(origin_note_in(data_dir), ignored);
+  return member_has(origin_note_in(data_dir));
 }
 
 void log_origin_note(const std::string& data_dir, log_output& lines) {

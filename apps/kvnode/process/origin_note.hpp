@@ -17,6 +17,11 @@ inline std::string users_mark_in(const std::string& data_dir) {
   return data_dir + "/has-users";
 }
 
+/// Returns whether a file in a data directory exists. False if the directory cannot be
+/// entered, which its opening explains better.
+/// @throws std::system_error if the disk cannot tell.
+bool member_has(const std::string& path);
+
 /// Replaces a file in a data directory durably, and gives it to the directory's owner.
 /// @throws std::runtime_error
 void write_for_member(const std::string& path, std::string_view text);

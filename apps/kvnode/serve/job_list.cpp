@@ -114,8 +114,7 @@ job keep_mark(const std::string& mark, const std::function<bool()>& holds) {
     bool is_marked = false;
   };
   auto known = std::make_shared<state>();
-  std::error_code ignored;
-  known->is_marked = std::filesystem::exists(mark, ignored);
+  known->is_marked = member_has(mark);
   auto look = [mark, holds, known] {
     std::lock_guard guard{known->mutex};
     if (holds() == known->is_marked)
@@ -148,7 +147,7 @@ template <damage_extent Extent>
 job remember_damage(const member_parts& member) {
   auto mark = values_folder_in(member.opts.node.data_dir)
               + (Extent == damage_extent::many ? "/many-damaged" : "/damaged");
-  if (std::error_code ignored; std::filesystem::exists(mark, ignored))
+  if (member_has(mark))
     member.content->upkeep().inherit(Extent);
   return keep_mark(mark, [content = member.content] {
     return content->upkeep().extent_of(content->shared_state()->damage)

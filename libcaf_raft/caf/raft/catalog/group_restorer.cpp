@@ -216,8 +216,9 @@ task<result_of<done>> group_restorer::store(in_backup::part x) {
     auto result = co_await reply.get();
     if (!result || result->code != errc::none) {
       next_.head = nullptr;
-      co_return failure{errc::no_space, "the state cannot be stored: check the "
-                                        "disk space and the log of this node"};
+      co_return failure{
+        errc::no_space,
+        "the state cannot be stored: the disk of this node is full or fails"};
     }
     auto loaded = co_await try_part(chunk, is_last);
     if (!loaded)
