@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 
@@ -44,6 +45,7 @@ public:
   call_result read() {
     events_ = {};
     has_heard = false;
+    ++streams_without_news;
     auto asked = watch_request(query_);
     asked.listen = [this](std::string_view bytes) { return take(bytes); };
     return call(asked, opts_, env_);
@@ -53,6 +55,8 @@ public:
   std::optional<command_result> end;
   /// The last stream had an event.
   bool has_heard = false;
+  /// How many streams have begun since the last change or report of progress.
+  size_t streams_without_news = 0;
 
 private:
   bool take(std::string_view bytes) {
@@ -71,8 +75,10 @@ private:
   bool handle(const stream_event& x) {
     auto revision = kvnode::parse_number(x.id).value_or(0);
     auto is_new = revision >= query_.from;
-    if (is_new && (x.name == "change" || x.name == "progress"))
-      query_.from = revision + 1;
+    if (x.name == "change" || x.name == "progress") {
+      streams_without_news = 0;
+      query_.from = std::max(query_.from, revision + 1);
+    }
     if (x.name == "change" && is_new)
       return go_on_if(to_.on_change(json::parse(x.data)));
     if (x.name == "compacted")
@@ -96,6 +102,23 @@ private:
   event_stream events_;
 };
 
+/// @returns The end of the watch if no member has a leader within the timeout.
+std::optional<command_result> await_leader(options opts, const environment& env,
+                                           const watcher& to) {
+  auto until = env.now() + opts.timeout;
+  while (to.on_time()) {
+    auto asked = ask_revision(opts, env).end;
+    if (asked.code != outcome::not_done)
+      return std::nullopt;
+    env.pause(resume_pause);
+    opts.timeout
+      = std::chrono::floor<std::chrono::milliseconds>(until - env.now());
+    if (opts.timeout <= resume_pause)
+      return asked;
+  }
+  return command_result{};
+}
+
 } // namespace
 
 command_result follow(const watch_query& query, options opts,
@@ -108,6 +131,10 @@ command_result follow(const watch_query& query, options opts,
       return *reader.end;
     if (last.end.code != outcome::done && last.end.code != outcome::not_done)
       return last.end;
+    // A member that is cut off accepts a watch, too.
+    if (reader.has_heard && reader.streams_without_news > 1)
+      if (auto end = await_leader(opts, env, to))
+        return *end;
     if (reader.has_heard)
       broken = env.now();
     if (env.now() - broken >= opts.timeout)

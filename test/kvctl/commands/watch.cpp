@@ -60,6 +60,22 @@ TEST_CASE("a watch without members fails after the timeout") {
   CHECK(x.now == 3s);
 }
 
+TEST_CASE("a watch whose streams only begin waits for a leader") {
+  std::string ready = "event: ready\ndata: {}\n\n";
+  for (auto& failure : {refusal(503), not_sent()})
+    for (auto outage : {7s, 12s}) {
+      streaming_store x{{ready, ready, ready, change_event(5)}};
+      auto has_begun = false;
+      x.serve = [&, usual = x.serve](const request& asked) {
+        has_begun = has_begun || asked.listen;
+        return has_begun && !asked.listen && x.now < outage ? failure
+                                                            : usual(asked);
+      };
+      CHECK(x.run({"watch", "a", "--limit", "1", "--timeout", "10s"})
+              .starts_with(outage < 10s ? "done" : "not done"));
+    }
+}
+
 TEST_CASE("a watch that has fallen behind the history ends for good") {
   streaming_store x{{"event: compacted\ndata: {}\n\n", change_event(9)}};
   CHECK(x.run({"watch", "a"})
