@@ -26,11 +26,16 @@ constexpr size_t max_refusals = 64;
 /// attempt.
 constexpr auto pause_without_files = std::chrono::milliseconds(100);
 
+/// A silent client is probed at this interval. The kernel would wait two hours.
+constexpr int seconds_to_probe = 30;
+
 /// Sets what accepted sockets inherit, and that accepting does not block.
 void prepare(int listener) {
   int on = 1;
   ::setsockopt(listener, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   ::setsockopt(listener, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+  for (auto option : {TCP_KEEPIDLE, TCP_KEEPINTVL})
+    ::setsockopt(listener, IPPROTO_TCP, option, &seconds_to_probe, sizeof(int));
   ::fcntl(listener, F_SETFL, ::fcntl(listener, F_GETFL) | O_NONBLOCK);
 }
 
