@@ -1,6 +1,7 @@
 #include "caf/raft/http/access.hpp"
 
 #include "caf/raft/http/audit.hpp"
+#include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/text.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
@@ -107,6 +108,17 @@ http_answer unauthorized(std::string_view message) {
   auto result = error_answer(401, "unauthorized", message);
   result.header = "WWW-Authenticate: Bearer\r\n";
   return result;
+}
+
+http_answer refuse_large_request(const http_request& from,
+                                 const token_file* tokens,
+                                 const user_source* users) {
+  // The token may follow a scheme, or stand alone.
+  std::string_view text = from.authorization.value_or("");
+  auto client = check_client(text.substr(text.rfind(' ') + 1),
+                             from.connection.certified_name, token_role::read,
+                             tokens, users);
+  return client.is_too_early ? *client.refusal : refusal_for_stranger();
 }
 
 http_answer refuse_role(const token_entry& token, token_role needed) {

@@ -51,6 +51,11 @@ permission check_client(const http_request& from, token_role needed,
 /// The answer to a request without a valid token.
 http_answer unauthorized(std::string_view message);
 
+/// The answer to a large request whose sender is unknown: 503 if that may change, otherwise 401.
+http_answer refuse_large_request(const http_request& from,
+                                 const token_file* tokens,
+                                 const user_source* users);
+
 /// The answer to a request with a token of a lower role.
 http_answer refuse_role(const token_entry& token, token_role needed);
 

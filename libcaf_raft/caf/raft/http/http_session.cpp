@@ -190,7 +190,8 @@ void http_session::check_header() {
     has_checked_header_ = false;
     if (parser_.body_bytes() <= guaranteed_bytes)
       return;
-    todo.answer = refusal_for_stranger();
+    todo.answer = refuse_large_request(request, cfg_.routes.tokens.get(),
+                                       cfg_.routes.users.get());
   }
   // The body is not received, so no other request can follow.
   request.keep_alive = false;

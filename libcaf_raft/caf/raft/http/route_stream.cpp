@@ -119,9 +119,11 @@ void route_stream::check_sender() {
   auto request = parser_->request();
   request.connection = session_.owner_.facts_of_connection();
   request.body = {};
-  auto todo = route(request, session_.cfg_.routes);
+  auto& routes = session_.cfg_.routes;
+  auto todo = route(request, routes);
   if (is_stranger_ && !is_forbidden(todo))
-    todo.answer = refusal_for_stranger();
+    todo.answer = refuse_large_request(request, routes.tokens.get(),
+                                       routes.users.get());
   if (is_forbidden(todo))
     begin(todo, {});
 }

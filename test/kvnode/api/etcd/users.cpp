@@ -544,3 +544,16 @@ TEST_CASE_FIXTURE(users_fixture,
   facts->has_caught_up = false;
   CHECK(view(payload, 100).at("op").get<std::string>() == "hidden");
 }
+
+TEST_CASE_FIXTURE(users_fixture,
+                  "a large request may be repeated if its session may be new") {
+  auto status = [&] {
+    http_request request;
+    request.authorization = token;
+    return refuse_large_request(request, nullptr, facts.get()).status;
+  };
+  as_root("auth/user/delete", R"({"name":"ann"})");
+  CHECK(status() == 401);
+  facts->has_leader = false;
+  CHECK(status() == 503);
+}
