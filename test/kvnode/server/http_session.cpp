@@ -603,6 +603,16 @@ TEST_CASE_FIXTURE(
   CHECK(take().find("\"catching_up\"") != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(session_fixture, "explain names unread answers of others") {
+  for (auto is_full : {false, true}) {
+    all.unread_bytes = is_full ? cfg.max_held_bytes + 1 : 0;
+    receive(get("/explain"));
+    take();
+    session.calls().on(asked.back().id, raft::status_report{});
+    CHECK((take().find("answers_unread") != std::string::npos) == is_full);
+  }
+}
+
 TEST_CASE_FIXTURE(session_fixture,
                   "metrics need the status of the member first") {
   receive(get("/metrics"));

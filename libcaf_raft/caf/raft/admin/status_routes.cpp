@@ -187,12 +187,23 @@ plan live_route(const routed_request& x, const operations&) {
                      [](const status&, server_view) { return live_answer(); });
 }
 
+void add_unread_answers(const status&, std::vector<finding>& to) {
+  to.push_back({"answers_unread", log_level::warning,
+                "Answers that clients have not read fill their memory, so "
+                "large reads wait or are refused.",
+                "Look for clients that have stopped reading."});
+}
+
 /// Not urgent, like the metrics: both are needed most when the member is busy.
 plan explain_route(const routed_request& x, const operations& of) {
   auto wants_text = prefers_text(x.request.accept.value_or(""));
   return plan_status(x, {.connections = true},
-                     [&of, wants_text](const status& own, server_view) {
-                       return explanation_answer(own, wants_text, of.reporters);
+                     [&of, wants_text](const status& own, server_view server) {
+                       auto all = of.reporters;
+                       if (server.statistics.unread_bytes
+                           > server.cfg.max_held_bytes)
+                         all.push_back({.findings = add_unread_answers});
+                       return explanation_answer(own, wants_text, all);
                      });
 }
 
