@@ -148,8 +148,8 @@ std::string_view to_string(store_error x) {
     case store_error::key_too_long:
       return "the key is longer than 4096 bytes";
     case store_error::too_many_parts:
-      return "the transaction has more than 128 comparisons, or parts in a "
-             "branch";
+      return "the transaction has more comparisons, or parts in a branch, "
+             "than --max-txn-ops allows";
     case store_error::duplicate_key:
       return "the transaction writes a key twice";
     case store_error::value_provided:

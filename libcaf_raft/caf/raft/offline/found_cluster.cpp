@@ -94,7 +94,8 @@ result_of<entry_id> first_entry(const first_member& cfg) {
                   index_t(age / cfg.time_per_entry)};
   if (result.index <= cfg.known.index)
     return failure{errc::invalid_argument,
-                   "the clock of this machine is behind the data: set it"};
+                   "the clock of this machine is behind the data: set it. If "
+                   "you have given a revision, check that first"};
   return result;
 }
 
