@@ -613,7 +613,10 @@ TEST_CASE_FIXTURE(offices, "a sender that was replaced delivers no more") {
   sim.run_for(15s);
   CHECK(
     !contains(all.restore(node_1, backup, {"c", true})->in_doubt, "messages"));
+  // Node 5 reaches the receiver again, but does not hear of the restore.
+  auto leader = sim.leader(in_catalog::own_group);
   sim.network().mend_all();
+  sim.network().cut(leader, node_5);
   sim.run_for(20s);
   CHECK(of("d").got["c"] == numbers{1});
 }

@@ -296,6 +296,35 @@ TEST_CASE("a member whose machine has lost a durable state does not start") {
   CHECK(failure.find("Put the database back") != failure.npos);
 }
 
+TEST_CASE("what a durable machine has applied is committed without a leader") {
+  std::map<server_id, journal> files;
+  word_clients clients;
+  cluster_settings cfg;
+  cfg.make_machine_of = [&](server_id id, group_id) {
+    return open_journal(files[id]);
+  };
+  sim_cluster sim{cfg};
+  sim.start_all();
+  const server_id first{1};
+  sim.run_for(5s);
+  clients.send(sim, first);
+  sim.run_for(1s);
+  auto committed = [&] {
+    index_t result;
+    sim.ask_status(first, group_id{1},
+                   [&](const status& x) { result = x.commit_index; });
+    sim.run_for(1s);
+    return result;
+  };
+  auto before = committed();
+  REQUIRE(before > index_t{1});
+  for (auto id : sim.ids())
+    sim.crash(id, crash_kind::process);
+  sim.start(first);
+  sim.run_for(1s);
+  CHECK(committed() == before);
+}
+
 TEST_CASE("only what needs the machine's disk waits for it") {
   /// Has to read the value of the key "cold" from its disk.
   struct slow_store : sample_store {

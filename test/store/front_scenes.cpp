@@ -84,7 +84,8 @@ TEST_CASE("an answer full of zeros takes little more than it counts") {
 
 TEST_CASE("large reads wait for memory, until their time is over") {
   scene x{1, {.compares_states = false}, 64 << 10};
-  auto at = x.sim.leader();
+  // Only members with even ids look keys up before they ask the store.
+  const server_id at{2};
   const std::string value(40 << 10, 'v');
   REQUIRE(x.ask(at, "PUT /kv/large", value).starts_with("20"));
   REQUIRE(x.ask(at, "PUT /kv/small", "v").starts_with("20"));
