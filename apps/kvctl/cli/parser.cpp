@@ -3,6 +3,7 @@
 #include "kvctl/cli/common_options.hpp"
 #include "kvctl/cli/hints.hpp"
 
+#include "kvnode/help_option.hpp"
 #include "kvnode/text.hpp"
 
 #include <CLI/CLI.hpp>
@@ -17,6 +18,17 @@ namespace {
 
 // -- the grammar --------------------------------------------------------------
 
+/// Keeps CLI11 from taking a word for syntax. No argument can contain it.
+constexpr std::string_view text_mark{"\0text:", 6};
+
+std::string marked_as_text(const std::string& word) {
+  return std::string{text_mark} + word;
+}
+
+std::string without_mark(const std::string& word) {
+  return word.substr(word.starts_with(text_mark) ? text_mark.size() : 0);
+}
+
 std::string missing_if_empty(const std::string& value) {
   return value.empty() ? "the value is missing" : "";
 }
@@ -25,7 +37,8 @@ CLI::Option* add_value(CLI::App& app, const parameter& x, arguments& to) {
   std::string name = x.same_as != nullptr ? x.same_as : x.name;
   auto& value = to.values[name.substr(name.find(',') + 1)];
   auto* result = app.add_option_function<std::string>(
-    x.name, [&value](const std::string& text) { value = text; }, x.help);
+    x.name, [&value](const std::string& text) { value = without_mark(text); },
+    x.help);
   result->type_name(x.type)->required(x.is_required);
   return x.may_be_empty ? result : result->check(&missing_if_empty);
 }
@@ -139,7 +152,7 @@ std::string mistake_in(const CLI::App& app, const CLI::Error& error) {
   // CLI11 reports what is missing, even if the cause is an unknown argument.
   for (auto& x : app.remaining())
     if (x != "--")
-      return unknown_argument(app, x);
+      return unknown_argument(app, without_mark(x));
   if (auto inner = app.get_subcommands(); !inner.empty())
     return mistake_in(*inner.back(), error);
   if (app.get_require_subcommand_min() > 0)
@@ -158,7 +171,10 @@ std::vector<std::string> for_parser(const std::vector<std::string>& args) {
   for (auto& x : args) {
     is_literal = is_literal || x == "--";
     if (!is_literal && x.starts_with(prefix))
-      result.insert(result.end(), {"--prefix", x.substr(prefix.size())});
+      result.insert(result.end(),
+                    {"--prefix", marked_as_text(x.substr(prefix.size()))});
+    else if (x == "++") // For CLI11, the end of a command.
+      result.push_back(marked_as_text(x));
     else
       result.push_back(x);
   }
@@ -252,6 +268,8 @@ parse_command_line(const command_list& commands, std::vector<std::string> args,
   } catch (const bad_argument& ex) {
     return bad_usage(ex.what());
   } catch (const CLI::CallForHelp&) {
+    if (std::ranges::none_of(args, kvnode::asks_for_help))
+      return bad_usage("a key or value that begins with a dash goes after --");
     return text_wanted{app.help()};
   } catch (const CLI::CallForVersion& ex) {
     return text_wanted{std::string{ex.what()} + "\n"};

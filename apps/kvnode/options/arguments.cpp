@@ -1,5 +1,6 @@
 #include "kvnode/options/arguments.hpp"
 
+#include "kvnode/help_option.hpp"
 #include "kvnode/options/config_reader.hpp"
 #include "kvnode/options/option_variables.hpp"
 #include "kvnode/text.hpp"
@@ -90,9 +91,11 @@ option_list parse_with(CLI::App& app, const argument_list& args) {
     // These two end the parse with an error of their own, unless a value does so first.
     if (auto* version = app.get_version_ptr(); version && version->count() > 0)
       throw text_wanted{"kvnode " CAF_RAFT_VERSION "\n"};
-    if (app.get_help_ptr()->count() > 0)
-      throw text_wanted{app.help()};
-    throw invalid_option{std::string{ex.what()} + " (see --help)"};
+    if (app.get_help_ptr()->count() == 0)
+      throw invalid_option{std::string{ex.what()} + " (see --help)"};
+    if (std::ranges::none_of(args, asks_for_help))
+      throw invalid_option{"options begin with two dashes (see --help)"};
+    throw text_wanted{app.help()};
   }
   option_list result;
   for (const auto* x : app.get_options())

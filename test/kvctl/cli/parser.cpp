@@ -54,6 +54,17 @@ TEST_CASE("the scheme of an endpoint says whether it wants TLS") {
             .starts_with("--endpoints: the --tls options need https://"));
 }
 
+TEST_CASE("a word is taken as it is or refused, but never dropped") {
+  for (std::string word : {"++", "%%", "[a,b]", "{}", "help", "-1", " a "})
+    CHECK(sent_by({"list", word}) == sent_by({"list", "--", word}));
+  CHECK(sent_by({"get", "++"}) == "GET /kv/%2B%2B");
+  for (std::string word : {"--", "--json", "-h", "++"})
+    CHECK(sent_by({"list", "--prefix=" + word})
+          == sent_by({"list", "--", word}));
+  for (const auto* word : {"-home", "-hh", "--help=1"})
+    CHECK(refused({"put", "a", word}).find("after --") != std::string::npos);
+}
+
 TEST_CASE("each command is recognized") {
   const std::vector<std::pair<words, std::string>> all{
     {{"get", "a"}, "GET /kv/a"},

@@ -162,6 +162,7 @@ TEST_CASE("invalid commands are refused") {
          {"certs", "--cluster", "a"},
          {"certs", "stray"},
          {"token"},
+         {"token", "-home"},
          {"token", "a", "b"},
          {"token", "two words"},
          {"token", "#a"},
