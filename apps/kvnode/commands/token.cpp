@@ -71,6 +71,11 @@ void add_line(const std::string& file, std::string line) {
 
 token_options read_token_options(const argument_list& args) {
   token_options xs;
+  // Spaces belong to the prefix: without them it would cover more keys.
+  auto take_prefix = [&](const std::string& x) {
+    read_text(x, "the beginning of keys");
+    xs.prefix = x;
+  };
   option_rows rows{
     {"NAME", any_text(xs.name, ""), "Whose token it is, in one word"},
     {"--role",
@@ -78,7 +83,8 @@ token_options read_token_options(const argument_list& args) {
                       {token_role::write, {"write"}},
                       {token_role::admin, {"admin"}}}),
      "read, write or admin"},
-    {"--prefix", text_of(xs.prefix, "KEYS", "the beginning of keys"),
+    {"--prefix",
+     {"KEYS", take_prefix},
      "Only for keys that begin with this, and for nothing else"},
     {"--hash", text_of(xs.hash, "HEX", "64 hexadecimal digits"),
      "Make only the line, for an existing token with this SHA-256"},

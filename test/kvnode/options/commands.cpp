@@ -89,7 +89,7 @@ TEST_CASE("certs makes certificates that members accept, and renews them") {
 }
 
 TEST_CASE("token prints a token and its line, or adds the line to a file") {
-  auto text = run({"token", "billing", "--role", "write", "--prefix", "a b/"});
+  auto text = run({"token", "billing", "--role", "write", "--prefix", " a/ "});
   auto end = text.find('\n');
   auto tokens = parse_tokens(text.substr(end + 1));
   REQUIRE(tokens);
@@ -97,7 +97,7 @@ TEST_CASE("token prints a token and its line, or adds the line to a file") {
   REQUIRE(found != nullptr);
   CHECK(found->name == "billing");
   CHECK(found->role == token_role::write);
-  CHECK(found->prefix == "a b/");
+  CHECK(found->prefix == " a/ ");
   home_directory home;
   auto file = home.path + "/tokens";
   auto first = run({"token", "a", "--add", file});
