@@ -296,7 +296,8 @@ private:
   }
 
   bool print_key() {
-    json line{{"key", key_}, {"revision", created_}, {"lease", lease_}};
+    auto line = kvnode::is_utf8(key_) ? json{{"key", key_}} : own_key();
+    line.update({{"revision", created_}, {"lease", lease_}});
     return env_.print(opts_.json ? json_line(line) : escaped(key_) + "\n")
            || fail({outcome::not_done});
   }
