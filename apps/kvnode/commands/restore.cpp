@@ -75,7 +75,8 @@ int run_restore(const argument_list& args) {
                  args);
   if (asked.on_every_member && asked.node.members.size() == 1)
     throw invalid_option{
-      "--on-every-member needs --cluster with the addresses of all members"};
+      "--on-every-member needs --cluster with the addresses of all members. "
+      "For a single member, leave it out"};
   fmt::print("{}", restore(asked));
   return EXIT_SUCCESS;
 }
