@@ -208,7 +208,7 @@ TEST_CASE(
   auto state = state_of(2, 5, log_of({1}, conf({3, 4, 5}, {1, 2, 3})));
   auto after = conf_ptr(conf({3, 4, 5}));
   state.log.append({configuration_entry(2, 1, after)}, state.log.next_write());
-  state.lagging_voters = {server_id{3}, server_id{4}};
+  state.blocks_a_voter = true;
   state.voted_for = server_id{2};
   auto self = become_candidate(std::move(state), false, t0, settings{}, 0);
   CHECK(own(self) == pending);

@@ -200,7 +200,7 @@ TEST_CASE("a learner never campaigns") {
 }
 
 TEST_CASE(
-  "a former voter campaigns only if a majority does not know of its removal, "
+  "a former voter campaigns only if a voter does not know of its removal, "
   "§4.2.2") {
   // Member 2 has a configuration that others may not have, and is a learner in
   // it.
@@ -214,10 +214,6 @@ TEST_CASE(
   on_candidacy(self, pre_vote_of(3, at(2, 1), 6), t0 + 1h);
   CHECK_FALSE(election_due(self, t0 + 2h));
   on_candidacy(self, pre_vote_of(5, at(1, 1), 6), t0 + 1h);
-  CHECK_FALSE(election_due(self, t0 + 2h));
-  // One voter without it is not enough: the other two may have committed it.
-  on_candidacy(self, pre_vote_of(3, at(1, 1), 6), t0 + 1h);
-  on_candidacy(self, pre_vote_of(3, at(1, 1), 7), t0 + 1h);
   CHECK_FALSE(election_due(self, t0 + 2h));
   // It waits twice as long, so that a voter with the whole log can win first.
   on_candidacy(self, pre_vote_of(4, at(1, 1), 7), t0 + 2h);

@@ -133,7 +133,7 @@ TEST_CASE(
   CHECK_FALSE(campaigns(1, other_incarnation));
 }
 
-TEST_CASE("a voter that is being removed may campaign if a majority lacks the "
+TEST_CASE("a voter that is being removed may campaign if another lacks the "
           "new configuration, §4.2.2") {
   // Members 1 and 2 leave. Only member 2 has the new configuration, and the
   // others have no majority of the outgoing voters without it.
@@ -141,9 +141,7 @@ TEST_CASE("a voter that is being removed may campaign if a majority lacks the "
   auto after = conf_ptr(conf({3, 4, 5}));
   x.log.append({configuration_entry(2, 1, after)}, x.log.next_write());
   CHECK_FALSE(may_campaign(x));
-  x.lagging_voters = {server_id{3}};
-  CHECK_FALSE(may_campaign(x));
-  x.lagging_voters = {server_id{3}, server_id{5}};
+  x.blocks_a_voter = true;
   CHECK(may_campaign(x));
   advance_commit(x, index_t{1});
   CHECK(may_campaign(x));
@@ -157,7 +155,7 @@ TEST_CASE("a configuration with another one after it in the log is committed") {
   for (uint64_t i = 2; i <= 3; ++i)
     x.log.append({configuration_entry(i, 1, conf_ptr(conf({1, 3}, {}, {2})))},
                  x.log.next_write());
-  x.lagging_voters = {server_id{1}, server_id{3}};
+  x.blocks_a_voter = true;
   CHECK_FALSE(may_campaign(x));
 }
 
@@ -165,6 +163,18 @@ TEST_CASE("a learner that was never a voter does not campaign") {
   auto x = state_of(4, 5, log_of({1}, conf({1, 2, 3})));
   auto with_learner = conf_ptr(conf({1, 2, 3}, {}, {4}));
   x.log.append({configuration_entry(2, 1, with_learner)}, x.log.next_write());
+  x.blocks_a_voter = true;
+  CHECK_FALSE(may_campaign(x));
+}
+
+TEST_CASE("a learner that is being promoted campaigns if it blocks a voter") {
+  auto members = conf({1, 2, 3}, {}, {4});
+  members.members.back().promote = true;
+  auto x = state_of(4, 5, log_of({1}, members));
+  CHECK_FALSE(may_campaign(x));
+  x.blocks_a_voter = true;
+  CHECK(may_campaign(x));
+  x.me.incarnation = incarnation_t{9};
   CHECK_FALSE(may_campaign(x));
 }
 

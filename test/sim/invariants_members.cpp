@@ -96,13 +96,7 @@ TEST_CASE("a learner that campaigns is detected") {
     f.send(asks);
     CHECK(f.complains_of("member 2 campaigns, but is not a voter"));
   }
-  SUBCASE("after one of two voters has asked it for its vote") {
-    f.ask_2(1);
-    f.send(asks);
-    CHECK(f.complains_of("member 2 campaigns, but is not a voter"));
-  }
-  SUBCASE("unless a majority lacks that configuration and asks for its vote") {
-    f.ask_2(1);
+  SUBCASE("unless a voter lacks that configuration and asks for its vote") {
     f.ask_2(3);
     f.send(asks);
     CHECK(!f.rules.violation());

@@ -180,7 +180,7 @@ void on_leader_message(follower& self, const member_identity& from,
   CAF_RAFT_ASSERT(from.id != self.state.me.id);
   CAF_RAFT_ASSERT(!leader || leader == from.id);
   leader = from.id;
-  self.state.lagging_voters.clear();
+  self.state.blocks_a_voter = false;
   if (self.leader_tenure != leader_tenure) {
     self.leader_tenure = leader_tenure;
     self.accepted = index_t{};
@@ -299,13 +299,17 @@ std::optional<append_result> acknowledge(follower& self,
 
 void on_candidacy(follower& self, const request_vote& msg, time_point now) {
   auto& state = self.state;
-  auto& newest = state.log.newest_configuration();
-  auto term = state.log.term_at(newest.index);
-  if (!term || is_voter(*newest.value, state.me.id)
-      || !is_voter(*newest.value, msg.from.id)
-      || msg.last >= entry_id{*term, newest.index} || may_campaign(state))
+  if (may_campaign(state) || !is_voter(state.members(), msg.from.id)
+      || msg.last >= state.log.last())
     return;
-  state.lagging_voters.insert(msg.from.id);
+  // A voter that lacks a committed configuration could not win anyway. Only the
+  // newest one can be uncommitted.
+  auto committed = state.log.newest_configuration().index;
+  if (committed > state.commit_index)
+    committed = state.log.configuration_at(committed - 1).index;
+  if (msg.last.index < committed)
+    return;
+  state.blocks_a_voter = true;
   if (may_campaign(state))
     self.election_deadline = std::max(self.election_deadline,
                                       now + 2 * self.timeout);

@@ -182,7 +182,7 @@ std::optional<append_result> acknowledge(follower& self,
 // -- elections ----------------------------------------------------------------
 
 /// Records that a candidate or pre-candidate asks for our vote. If we have no
-/// vote in the newest configuration, and a majority lacks that one, we may have
+/// vote in the newest configuration, and our log is newer, we may have
 /// to campaign after all (`may_campaign`). The election is postponed then,
 /// since another voter may have the whole log, too.
 void on_candidacy(follower& self, const request_vote& msg, time_point now);

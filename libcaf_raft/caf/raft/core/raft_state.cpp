@@ -2,7 +2,6 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/core/membership.hpp"
-#include "caf/raft/core/quorum.hpp"
 #include "caf/raft/core/snapshots.hpp"
 
 #include <algorithm>
@@ -38,6 +37,8 @@ tenure_start start_tenure(raft_state from, role_kind wanted, term_t term,
                    || wanted == role_kind::candidate;
   result.role = campaigns && !may_campaign(state) ? role_kind::follower
                                                   : wanted;
+  if (result.role == role_kind::leader)
+    state.blocks_a_voter = false;
   // The vote comes before the term is stored: one write contains both.
   if (result.role == role_kind::candidate)
     state.voted_for = state.me.id;
@@ -79,10 +80,12 @@ bool may_campaign(const raft_state& self) {
   auto& newest = self.log.newest_configuration();
   if (votes(*newest.value))
     return true;
-  auto is_behind = [&](server_id id) {
-    return self.lagging_voters.count(id) > 0;
-  };
-  return newest.index > self.commit_index && is_quorum(*newest.value, is_behind)
+  if (!self.blocks_a_voter)
+    return false;
+  if (names(*newest.value, self.me)
+      && find_member(*newest.value, self.me.id)->promote)
+    return true;
+  return newest.index > self.commit_index
          && votes(*self.log.configuration_at(newest.index - 1).value);
 }
 

@@ -9,7 +9,6 @@
 #include "caf/raft/types.hpp"
 
 #include <optional>
-#include <set>
 #include <vector>
 
 namespace caf::raft::core {
@@ -34,10 +33,9 @@ struct raft_state {
   /// election does not, so that a member that cannot win does not delay one
   /// that can. Empty after a leadership.
   std::optional<time_point> election_due;
-  /// Voters that lack the newest configuration, in which we have no vote. They
-  /// have asked for our vote since we last heard from a leader. See
-  /// `may_campaign`.
-  std::set<server_id> lagging_voters;
+  /// We have no vote, but since we last heard from a leader, a voter with an older
+  /// log has asked for it. See `may_campaign`.
+  bool blocks_a_voter = false;
   log_tail log;
   index_t commit_index;
   /// The newest snapshot that is stored here; null if there is none.
@@ -114,14 +112,10 @@ index_t applicable_index(const raft_state& self);
 /// Whether this member may campaign: it must be a voter of the newest
 /// configuration in its log, in its current incarnation.
 ///
-/// There is one exception (§4.2.2). A member that loses its vote with that
-/// configuration may be the only one that can finish the change: if the leader
-/// that appended the configuration is gone, and the other voters lack it. Such
-/// a member may campaign if a majority of these voters has asked for its vote
-/// (`lagging_voters`), which shows that the configuration is not committed, and
-/// if it was a voter of the previous one. That one is committed, since changes
-/// are appended one after the other. The commit index does not show this: after
-/// a restart it is zero.
+/// The exception is a member that is losing its vote (§4.2.2) or is about to get one.
+/// After an interrupted change, others may need that vote. If its log is newer, it
+/// must refuse them, and may be the only member that can win. So it campaigns once
+/// that has happened (`blocks_a_voter`), without counting its own vote.
 bool may_campaign(const raft_state& self);
 
 } // namespace caf::raft::core

@@ -15,6 +15,8 @@
 // Sleep only decides when members campaign and step down. No read, lease or commit
 // relies on it, so a wrong node heartbeat costs time, but never safety.
 
+#include <set>
+
 namespace caf::raft::core {
 
 /// Returns whether a leader can do without regular heartbeats: all members that they

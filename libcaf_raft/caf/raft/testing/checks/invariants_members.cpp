@@ -179,9 +179,9 @@ void invariants::see_members(group_view& group, server_id to,
 }
 
 /// A member that is not a voter in its own newest configuration does not
-/// campaign. There are two exceptions. If a majority of the voters asks for its
-/// vote, they lack that configuration, and it may be the only member that can be
-/// elected (§4.2.2), if it was a voter before. And it may have received a newer
+/// campaign. There are two exceptions. If a voter asks for its vote, it may be
+/// the only member that can be elected (§4.2.2), if it was a voter before or is
+/// being promoted. And it may have received a newer
 /// configuration that is not on its disk yet. A candidacy is judged by its first
 /// message, since a copy may be late.
 void invariants::check_campaign(group_view& group, const request_vote& msg,
@@ -195,10 +195,10 @@ void invariants::check_campaign(group_view& group, const request_vote& msg,
     return;
   auto is_needed = [&] {
     auto before = members_before(disk, id, newest.index);
-    return before.value && core::is_voter(*before.value, from)
-           && core::is_quorum(*newest.value, [&](server_id voter) {
-                return view.asked_by.count(voter) > 0;
-              });
+    auto* own = core::find_member(*newest.value, from);
+    return !view.asked_by.empty()
+           && ((own != nullptr && own->promote)
+               || (before.value && core::is_voter(*before.value, from)));
   };
   if (view.votes_as_of <= newest.index && !is_needed())
     complain(fmt::format("member {} campaigns, but is not a voter in the "
