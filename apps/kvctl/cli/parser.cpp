@@ -40,6 +40,11 @@ CLI::Option* add_value(CLI::App& app, const parameter& x, arguments& to) {
     x.name, [&value](const std::string& text) { value = without_mark(text); },
     x.help);
   result->type_name(x.type)->required(x.is_required);
+  // `take_program` has removed it, unless it took a name such as -1 for an option.
+  if (x.kind == parameter::kind_t::program)
+    result->check([](const std::string&) -> std::string {
+      return "a name that begins with a dash goes after --";
+    });
   return x.may_be_empty ? result : result->check(&missing_if_empty);
 }
 

@@ -61,6 +61,10 @@ TEST_CASE("a word is taken as it is or refused, but never dropped") {
   for (std::string word : {"--", "--json", "-h", "++"})
     CHECK(sent_by({"list", "--prefix=" + word})
           == sent_by({"list", "--", word}));
+  for (const auto* name : {"-1", "-", "-.a"})
+    for (const auto* next : {"--", "job"})
+      CHECK(refused({"lock", name, next, "true"}).find("after --")
+            != std::string::npos);
   for (const auto* word : {"-home", "-hh", "--help=1"})
     CHECK(refused({"put", "a", word}).find("after --") != std::string::npos);
 }
