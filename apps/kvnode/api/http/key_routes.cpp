@@ -191,7 +191,10 @@ auto with_read(const kv_request& x, Use use, Refuse refuse) {
 std::string page_json(const part_result& from, uint64_t limit,
                       version_t revision) {
   json result{{"items", json::array()}};
-  std::string_view next;
+  std::string next;
+  // The store leaves out that record, too, if it lacks the memory for it.
+  if (from.more && !from.records.empty())
+    next = std::string{from.records.back().key} + '\0';
   size_t taken = 0;
   auto& items = result["items"];
   for (auto& x : from.records) {

@@ -324,6 +324,19 @@ TEST_CASE("a lease is granted, renewed, shown and revoked") {
   CHECK(x.ask("DELETE /leases/1f") == "400 bad_request");
 }
 
+TEST_CASE("a page that the store has cut short names the next one") {
+  routed_store x;
+  for (std::string key : {"a", "a%00", "b"})
+    x.ask("PUT /kv/" + key, "1");
+  x.store.store.limit_answers(
+    std::make_shared<answer_budget>(1, std::chrono::seconds(1)));
+  CHECK(x.json_of("GET /kv")["next"] == std::string{"a\0", 2});
+  CHECK(x.json_of("GET /kv?start=a%00")["next"] == std::string{"a\0\0", 3});
+  auto last = x.json_of("GET /kv?start=a%00%00");
+  CHECK(last["items"][0]["key"] == "b");
+  CHECK(last["next"].is_null());
+}
+
 TEST_CASE("keys and lists are read at a revision") {
   routed_store x;
   for (auto value : {"1", "2", "3"})
