@@ -210,8 +210,8 @@ private:
       parser_->put_eof(error);
     if (!error && parser_->is_done())
       return answer();
-    return failed("the connection was closed without an answer. Is this a "
-                  "member's HTTP port?");
+    return failed("the connection was closed without an answer (is this a "
+                  "member's HTTP port?)");
   }
 
   reply answer() {

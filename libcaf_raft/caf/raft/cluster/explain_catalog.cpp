@@ -100,9 +100,8 @@ std::vector<finding> explain_catalog(const in_catalog::overview& from) {
     from, problem_kind::no_majority,
     {"group_without_majority", level, "has no majority",
      "Start or repair its nodes and their links. If their directories are lost "
-     "for "
-     "good, run kvctl catalog recover NAME at a node that has "
-     "a copy, or restore the group from a backup with --replace."},
+     "for good, run kvctl catalog recover NAME at a node that has a copy, or "
+     "restore the group from a backup with --replace."},
     result);
   explain_problems(from, problem_kind::no_place,
                    {"group_without_place", level, "cannot move",

@@ -101,8 +101,7 @@ void leader_state::step_down() {
   auto to = begin_transfer(server_id{});
   if (!to)
     return resign();
-  setup_.say.info("this member is not a voter any more: transferring "
-                  "leadership to member "
+  setup_.say.info("this member has no vote: transferring leadership to member "
                   + to_string(*to));
 }
 
