@@ -435,6 +435,10 @@ TEST_CASE("kvctl shows a catalog, saves it, and restores a group") {
   await("the finding", [&] {
     return contains(client.get("/explain").body, "group_without_place");
   });
+  auto nodes = json::parse(client.get("/catalog").body).at("nodes");
+  auto address = nodes.at(0).at("address").get<std::string>();
+  CHECK(contains(client.post("/catalog/add?address=" + address, "").body,
+                 "is being retired"));
   for (auto* route : {"add", "retire?node=x", "move?nodes=1,x", "mend?skip=1",
                       "drop-versions", "restore"})
     CHECK(client.post(std::string{"/catalog/"} + route, "").status == 400);

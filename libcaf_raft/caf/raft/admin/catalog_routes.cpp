@@ -53,6 +53,17 @@ result_of<json> add_node(const catalog_call& x) {
   auto address = parse_address(x.text("address"));
   if (!address)
     return address.error();
+  auto plan = ask(x.catalog, in_catalog::get_overview{});
+  if (!plan)
+    return plan.error();
+  for (auto& y : plan->nodes)
+    if (y.is_retiring && y.address == *address)
+      return failure{
+        errc::rejected,
+        fmt::format("node {0} has this address, and is being retired. To "
+                    "put a new machine there, start it with the id {0}, "
+                    "and run kvctl catalog retire {0} --cancel",
+                    y.id.value)};
   auto members = ask(x.catalog,
                      change{.members = {{{}, *address, !x.is_set("learner")}}});
   if (!members)
