@@ -251,8 +251,15 @@ TEST_CASE("a member that has the only copy mends its log and its journal") {
     spoil(servers.data_dir(1) + "/" + file, "precious");
     if (file == "journal")
       spoil(servers.data_dir(1) + "/" + file, "ious");
-    await("a new snapshot",
-          [&] { return has(servers.log_of(1), "the disk is intact again"); });
+    await("a new snapshot", [&] {
+      // A write may have copied LMDB's page just before it was spoiled.
+      auto path = servers.data_dir(1) + "/" + file;
+      if (has(beginning_of(path), "precious")
+          && has(servers.client(1).get("/metrics").body,
+                 "\nkvnode_damage_found_total 0\n"))
+        spoil(path, "precious");
+      return has(servers.log_of(1), "the disk is intact again");
+    });
     servers.stop(1);
     servers.start(1);
     CHECK(read_until_answered(servers, 1, "a").body == "precious");

@@ -12,8 +12,9 @@
 using namespace harness;
 
 TEST_CASE("overwriting the same keys does not increase memory") {
-  // The first writes fill the history, too.
-  cluster servers{{.args = {"--history-bytes", "2000000"}}};
+  // The first writes fill the history and the memory for the newest values, too.
+  cluster servers{
+    {.args = {"--history-bytes", "2000000", "--max-memory", "256MiB"}}};
   servers.start_all();
   servers.await_leader();
   std::string value(1000, 'v');
