@@ -21,6 +21,9 @@ std::string result_rows(const json& branch, const std::string& indent) {
         result += result_rows(found, indent + "  ");
       else if (x.key() == "put")
         result += fmt::format("version {}\n", found.at("version").dump());
+      else if (found.value("more", false))
+        result += fmt::format("{} keys, {} shown\n", found.at("count").dump(),
+                              found.value("items", json::array()).size());
       else
         result += fmt::format("{} {}\n", found.at("count").dump(),
                               found.at("count") == 1 ? "key" : "keys");
