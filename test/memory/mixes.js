@@ -131,9 +131,9 @@ async function load(cluster, clients) {
 /** Returns whether the members have withstood it. @param {number} seed */
 async function run(seed) {
   const {stock, clients} = drawMix(seed);
-  // A member takes half of this limit for its memory.
+  // A member takes a third of this limit for its memory.
   const cluster = new RealCluster(
-    ['sh', '-c', `ulimit -d ${2 * memory >> 10}; exec "$@"`, 'sh', program]);
+    ['sh', '-c', `ulimit -d ${3 * memory >> 10}; exec "$@"`, 'sh', program]);
   const end = new AbortController();
   let peak = 0;
   const meter = setInterval(() => {

@@ -70,7 +70,7 @@ machine_memory measure_memory(uint64_t most) {
              * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
   // RLIMIT_DATA also counts the unused parts of stacks and of the heap.
   return {.usable
-          = std::min({most > 0 ? most : ram, ram, limit_of(RLIMIT_DATA) / 2,
+          = std::min({most > 0 ? most : ram, ram, limit_of(RLIMIT_DATA) / 3,
                       memory_of_control_groups(read_system_file)}),
           .address_space = limit_of(RLIMIT_AS)};
 }
