@@ -420,6 +420,7 @@ TEST_CASE_FIXTURE(archived_member,
     now += 3s;
     put_each(key);
   }
+  CHECK(writer->counts().gaps == 0);
   CHECK(keys_at() == "abc");
 }
 
