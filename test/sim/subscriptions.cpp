@@ -61,7 +61,7 @@ TEST_CASE(
   "a process that is no member follows the group, whatever goes wrong") {
   swarm_feeds::observations all;
   size_t changes = 0;
-  for (uint64_t seed = 1; seed <= 6; ++seed) {
+  for (uint64_t seed = 1; seed <= 8; ++seed) {
     CAPTURE(seed);
     swarm_applications applications{{}, seed};
     auto& seen = applications.add_feeds(seed).seen();
@@ -89,7 +89,7 @@ TEST_CASE(
   }
   MESSAGE(all.commands, " commands, ", all.gaps, " gaps, ", all.comparisons,
           " comparisons, ", changes, " changes of the members");
-  CHECK(all.commands > 500);
+  CHECK(all.commands > 1000);
   // Three of the subscribers begin with the state.
   CHECK(all.gaps > 3);
   CHECK(all.comparisons > 0);
