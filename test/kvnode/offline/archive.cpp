@@ -182,7 +182,7 @@ TEST_CASE_FIXTURE(archived_member, "damage before the end is no early end") {
   }
 }
 
-TEST_CASE_FIXTURE(archived_member, "a segment out of reach is no early end") {
+TEST_CASE_FIXTURE(archived_member, "an unreadable segment fails a restore") {
   put_each("a");
   auto segment = files().segments.at(0).path;
   for (auto& target : {segment, segment.parent_path() / "nothing"}) {
