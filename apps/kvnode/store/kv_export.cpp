@@ -120,10 +120,11 @@ void kv_export::count_pinned(const kv_state& present) {
     auto* old = x.version->older;
     auto of_key
       = x.version->is_delete() ? sizeof(stored_key) + x.key->name().size() : 0;
-    pinned_ = pinned_
-              + (old != nullptr ? size_with_value(
-                   sizeof(x) + sizeof(*old) + of_key, old->value().size)
-                                : size_with_value(sizeof(x)));
+    pinned_
+      = pinned_
+        + (old != nullptr ? size_with_value(
+             sizeof(x) + stored_version::usual_size + of_key, old->value().size)
+                          : size_with_value(sizeof(x)));
   }
   auto& folder = state_->values->folder();
   auto fills_disk = folder.lacks_space()

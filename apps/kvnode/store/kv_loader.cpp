@@ -237,6 +237,8 @@ void kv_loader::take_user_change(std::string_view name, std::string_view rest) {
 
 void kv_loader::take_record(std::string_view key, std::string_view value) {
   version_t modified{numbers_[2]};
+  if (modified > stored_version::max_revision)
+    refuse("a revision is too large");
   stored_record x{key, stored_value(value), modified, modified, 1};
   if (!bounds_.has_history) {
     bounds_.newest = std::max(bounds_.newest, modified);

@@ -35,7 +35,7 @@ class kv_state {
 public:
   /// About the memory of one change in the history.
   static constexpr uint64_t memory_of_change
-    = sizeof(stored_change) + sizeof(stored_version) + sizeof(extent);
+    = sizeof(stored_change) + stored_version::usual_size + sizeof(extent);
 
   /// Visits keys in order. Valid until the next change.
   class cursor {

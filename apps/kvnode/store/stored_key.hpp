@@ -12,74 +12,83 @@
 namespace kvnode {
 
 /// A key as one entry has left it. In a running store, only `older` ever changes.
+///
+/// The mark of a delete is only this object. It must be small: a full store cannot refuse a
+/// delete, and keeps the deleted keys in its history for a while.
 class stored_version {
 public:
+  static constexpr version_t max_revision{INT64_MAX};
+
+  /// The memory of a version that is no delete and has no lease.
+  static constexpr size_t usual_size = 48;
+
   /// @param x Its `key` is ignored; zero `writes` make the mark of a delete.
   static stored_version* make(const stored_record& x, stored_version* older);
 
   static void destroy(stored_version* x);
 
   version_t modified() const {
-    return modified_;
+    return version_t{modified_};
   }
 
   bool is_delete() const {
-    return writes_ == 0;
+    return is_delete_;
   }
 
   lease_id lease() const {
-    return has_extras_ ? extras().lease : 0;
+    return !is_delete_ && fields().has_lease
+             ? *reinterpret_cast<const lease_id*>(&fields() + 1)
+             : 0;
   }
 
   value_ref value() const {
-    return {position_, size_, checksum_};
+    if (is_delete_)
+      return {};
+    return {fields().position, fields().size, fields().checksum};
   }
 
   /// For the first state of a new cluster.
-  void set_modified(version_t x) {
-    modified_ = x;
-  }
+  void set_modified(version_t x);
 
   /// For a recovery, which has stored a good copy of a damaged value.
   void move_value(uint64_t position) {
-    position_ = position;
+    fields_to_change().position = position;
   }
 
   /// For the copy of a damaged value, which a repair fills later.
   void set_checksum(uint32_t x) {
-    checksum_ = x;
+    fields_to_change().checksum = x;
   }
 
   stored_record record(std::string_view key) const {
-    return {key,
-            value(),
-            created_,
-            modified_,
-            has_extras_ ? extras().writes : writes_,
-            lease()};
+    if (is_delete_)
+      return {.key = key, .modified = modified()};
+    return {key,        value(),         fields().created,
+            modified(), fields().writes, lease()};
   }
 
   /// The version before; null if there was none, or history has forgotten it.
   stored_version* older = nullptr;
 
 private:
-  /// Follows in the same allocation if there is a lease, or `writes_` is too narrow.
-  struct rare_fields {
-    lease_id lease;
+  /// Follows in the same allocation, unless this is a delete. Then comes the lease, if any.
+  struct live_fields {
+    version_t created;
     uint64_t writes;
+    uint64_t position;
+    uint32_t checksum;
+    uint32_t size : 31;
+    bool has_lease : 1;
   };
 
-  const rare_fields& extras() const {
-    return *reinterpret_cast<const rare_fields*>(this + 1);
+  const live_fields& fields() const {
+    return *reinterpret_cast<const live_fields*>(this + 1);
   }
 
-  version_t modified_;
-  version_t created_;
-  uint64_t position_ = 0;
-  uint32_t checksum_ = 0;
-  uint32_t writes_ = 0;
-  uint32_t size_ : 31 = 0;
-  bool has_extras_ : 1 = false;
+  live_fields& fields_to_change();
+
+  uint64_t modified_ : 63 = 0;
+  bool is_delete_ : 1 = false;
 };
 
 /// Returns whether there is a version, and it is not the mark of a delete.

@@ -147,7 +147,7 @@ void upkeep_table::scrub_history(kv_state& state) {
     if (auto& x = state.history.at(next); x.version->older != nullptr)
       check(state, x.version->older->record(x.key->name()));
     else
-      checking_bytes_ += sizeof(stored_version);
+      checking_bytes_ += stored_version::usual_size;
 }
 
 void upkeep_table::check(kv_state& state, const stored_record& x) {

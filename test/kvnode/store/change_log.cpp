@@ -194,11 +194,19 @@ TEST_CASE("the hash of keys is SipHash-2-4") {
         == 0xa129ca6149be45e5);
 }
 
-TEST_CASE("a version counts more writes than 32 bits hold") {
-  auto* x = stored_version::make({.writes = uint64_t{1} << 32}, nullptr);
-  CHECK(show(x->record("k").with("v")) == "k=v(0,0,4294967296)");
-  CHECK(is_live(x));
-  stored_version::destroy(x);
+TEST_CASE("a version keeps the largest numbers, with and without a lease") {
+  constexpr auto last = stored_version::max_revision;
+  constexpr value_ref value{UINT64_MAX, INT32_MAX, UINT32_MAX};
+  for (auto& given : {stored_record{"k", value, last - 1, last, UINT64_MAX, -1},
+                      stored_record{"k", value, last - 1, last, 1ULL << 32, 0},
+                      stored_record{.key = "k", .modified = last}}) {
+    auto* x = stored_version::make(given, nullptr);
+    CHECK(show(x->record("k").with("v")) == show(given.with("v")));
+    CHECK(x->value() == given.value);
+    CHECK(x->lease() == given.lease);
+    CHECK(is_live(x) == (given.writes > 0));
+    stored_version::destroy(x);
+  }
 }
 
 TEST_CASE("reads, changes and snapshots equal those of copies of past states") {

@@ -78,6 +78,13 @@ TEST_CASE("keys out of order and duplicate keys are refused") {
   CHECK(says(refused(joined(x.head, {x.first, x.first})), "not in order"));
 }
 
+TEST_CASE("a revision that needs 64 bits is refused") {
+  sample x;
+  // The last byte of the third number of the first record.
+  x.all[x.head.size() + 23] = std::byte{0x80};
+  CHECK(says(refused(x.all), "a revision is too large"));
+}
+
 TEST_CASE("data after the end of a snapshot is refused") {
   sample x;
   for (size_t piece : {size_t{1}, size_t{whole}}) {
