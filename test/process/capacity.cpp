@@ -163,6 +163,37 @@ TEST_CASE("a client that writes without end does not exhaust the memory") {
   }
 }
 
+TEST_CASE("a member returns the memory of deleted keys") {
+  cluster servers{{.members = 1, .args = {"--max-memory", "160MiB"}}};
+  servers.start(1);
+  await_member_records(servers);
+  auto maps = fmt::format("/proc/{}/maps", servers.process(1).pid());
+  if (!contains(contents_of(maps), "tcmalloc"))
+    return;
+  auto memory = [&] { return capacity_at(servers, 1).value("memory", 0UL); };
+  auto client = servers.client(1);
+  // Long names fill the key memory with few requests.
+  std::string name(900, 'k');
+  for (size_t key = 0; key < 56'000;) {
+    auto parts = json::array();
+    while (parts.size() < 100)
+      parts.push_back(
+        {{"put", {{"key", name + std::to_string(++key)}, {"value", ""}}}});
+    await("a write", [&] {
+      return client.post("/txn", json{{"then", parts}}.dump()).status == 200;
+    });
+  }
+  constexpr size_t mark = 60 << 20;
+  await("the memory of the keys", [&] { return memory() > mark; });
+  await("the delete", [&] {
+    return client.post("/txn", R"({"then":{"delete":{"prefix":"k"}}})").status
+           == 200;
+  });
+  write_until_done(servers, "a", "ends the history of the delete");
+  await(
+    "less memory", [&] { return memory() < mark; }, seconds(60));
+}
+
 TEST_CASE("deletes work on a full disk, also after a restart") {
   cluster servers{{.members = 1, .faulty_disks = true}};
   servers.start(1);

@@ -3,6 +3,7 @@
 #include <caf/raft/state_machine.hpp>
 #include <caf/raft/support/control_groups.hpp>
 
+#include <dlfcn.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -81,6 +82,25 @@ uint64_t measure_used_memory() {
 
 uint64_t measure_resident_memory() {
   return own_memory("VmRSS:");
+}
+
+void release_freed_memory(uint64_t kept) {
+  // The allocator is chosen when a program is linked, or even when it starts.
+  static auto* const get = reinterpret_cast<int (*)(const char*, size_t*)>(
+    dlsym(RTLD_DEFAULT, "MallocExtension_GetNumericProperty"));
+  static auto* const release = reinterpret_cast<void (*)(size_t)>(
+    dlsym(RTLD_DEFAULT, "MallocExtension_ReleaseToSystem"));
+  if (get == nullptr || release == nullptr)
+    return;
+  auto excess = [kept] {
+    size_t freed = 0;
+    get("tcmalloc.pageheap_free_bytes", &freed);
+    return freed - std::min<uint64_t>(freed, kept);
+  };
+  // In pieces, since other threads may have to wait for each.
+  constexpr size_t piece = 1 << 20;
+  for (auto left = excess() / piece; left > 0 && excess() > 0; --left)
+    release(piece);
 }
 
 disk_usage measure_disk(const std::string& data_dir, uint64_t journal_bytes) {

@@ -43,6 +43,10 @@ uint64_t measure_used_memory();
 /// The same with the pages of files that it has mapped.
 uint64_t measure_resident_memory();
 
+/// Gives freed memory back to the kernel, except for about so many bytes. tcmalloc would keep
+/// it, and often take new pages nevertheless. Does nothing with another allocator.
+void release_freed_memory(uint64_t kept);
+
 /// May block.
 /// @param data_dir If it does not exist yet, its nearest parent counts.
 /// @param journal_bytes Does not count as free while the journal is still missing.

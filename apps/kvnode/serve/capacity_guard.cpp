@@ -101,7 +101,9 @@ capacity_guard::capacity_guard(options& opts, http_settings& http,
     memory_to_share(memory),
     [content = std::move(content)] { return content->usage(); });
   opts.node.max_log_bytes = [watch = watch_] { return watch->max_log_bytes(); };
-  auto measure = [watch = watch_, say, disk] {
+  auto kept = memory_to_share(memory) / memory_per_buffer;
+  auto measure = [watch = watch_, say, disk, kept] {
+    release_freed_memory(kept);
     for (auto& x : watch->note(std::chrono::steady_clock::now(), disk(),
                                measure_used_memory()))
       say({x.level, {}, x.advice.empty() ? x.text : x.text + " " + x.advice});
