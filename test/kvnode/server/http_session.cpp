@@ -671,3 +671,15 @@ TEST_CASE_FIXTURE(session_fixture, "the steps of a request share its time") {
   wait(left());
   CHECK(is(take(), 504));
 }
+
+TEST_CASE(
+  "the unread rest of an answer takes about as much memory as it counts") {
+  for (size_t piece : {1'000, 300'000, 999'990}) {
+    caf::raft::admin::byte_queue x{std::string(999'999, 'a') + 'z'};
+    while (x.size() > piece) {
+      x.take(piece);
+      REQUIRE(x.rest().back() == 'z');
+      REQUIRE(x.text.capacity() <= 4 * x.size());
+    }
+  }
+}

@@ -78,11 +78,17 @@ struct byte_queue {
     return size() == 0;
   }
 
+  /// A small rest must not keep a large buffer, since only `size` counts for the limits.
   void take(size_t n) {
     taken += n;
-    // Erasing costs as much as there is after it.
-    if (taken > text.size() / 2)
-      text.erase(0, std::exchange(taken, 0));
+    // Moving the rest costs as much as there is of it.
+    if (taken <= text.size() / 2)
+      return;
+    if (empty())
+      text.clear();
+    else
+      std::string{rest()}.swap(text);
+    taken = 0;
   }
 };
 
