@@ -222,17 +222,26 @@ bool has_member(const fs::path& directory) {
              || !fs::exists(directory / "unfinished-cluster"));
 }
 
+std::vector<reply> ask_pods(const request& x, const options& opts,
+                            const environment& env) {
+  return env.send_to_all(opts.endpoints, x,
+                         {status_limit, status_limit, status_limit});
+}
+
+bool cluster_runs(const options& opts, const environment& env) {
+  auto replies = ask_pods({.target = "/health", .is_probe = true}, opts, env);
+  return std::ranges::count(replies, 200u, &reply::status) > 0;
+}
+
+bool has_no_cluster(const reply& status) {
+  auto body = json::parse(status.body, nullptr, false);
+  return status.status == 200 && body.contains("cluster_id")
+         && body["cluster_id"].is_null();
+}
+
 /// The directory gets its name only when it is complete.
-command_result restore_backup(const starting_pod& pod, const options& opts,
-                              const environment& env) {
+command_result restore_backup(const starting_pod& pod, const environment& env) {
   auto& processes = env.take_signals();
-  auto replies = env.send_to_all(opts.endpoints,
-                                 {.target = "/health", .is_probe = true},
-                                 {status_limit, status_limit, status_limit});
-  if (std::ranges::count(replies, 200u, &reply::status) > 0) {
-    env.warn("the cluster runs, so this pod joins it and restores nothing");
-    return {};
-  }
   auto aside = pod.volume / "member.new";
   fs::remove_all(aside);
   fs::remove_all(pod.volume / "member");
@@ -250,13 +259,32 @@ command_result restore_backup(const starting_pod& pod, const options& opts,
   return {};
 }
 
+/// A pod that is silent may still have the old cluster, so each must say that it has none.
+command_result restore_or_join(const starting_pod& pod, const options& opts,
+                               const environment& env) {
+  return in_rounds(env, [&]() -> std::pair<command_result, bool> {
+    if (cluster_runs(opts, env)) {
+      env.warn("the cluster runs, so this pod joins it and restores nothing");
+      return {{}, true};
+    }
+    auto empty = std::ranges::count_if(
+      ask_pods({.target = "/status"}, opts, env), has_no_cluster);
+    if (std::cmp_greater_equal(empty, pod.initial_pods() - 1))
+      return {restore_backup(pod, env), true};
+    return {{outcome::not_done,
+             "the restore waits until the other initial pods run, with empty "
+             "data volumes and without options.cluster-id"},
+            false};
+  });
+}
+
 command_result start_initial_pod(const starting_pod& pod, const options& opts,
                                  const environment& env) {
   auto restores = !pod.backup.empty();
   if (restores && pod.number == 0) {
     if (has_member(pod.volume / "member"))
       env.warn("this pod has data, so it does not restore " + pod.backup);
-    else if (auto end = restore_backup(pod, opts, env);
+    else if (auto end = restore_or_join(pod, opts, env);
              end.code != outcome::done)
       return end;
   }

@@ -117,7 +117,10 @@ struct release : process_control {
     environment env;
     env.send = [this](auto&, auto& x, auto&) { return serve(x); };
     env.send_to_all = [this](auto& to, auto& x, auto&) {
-      return std::vector(to.size(), serve(x));
+      // A probe has no token.
+      CHECK(x.is_probe == (x.target == "/health"));
+      return x.target == "/status" ? statuses
+                                   : std::vector(to.size(), serve(x));
     };
     env.now = [this] { return now; };
     env.pause = [this](auto x) { now += x; };
@@ -153,6 +156,8 @@ struct release : process_control {
   uint64_t last_id = 0;
   uint64_t index = 1;
   std::set<std::string> hosts;
+  const reply empty_pod = success(R"({"cluster_id":null})");
+  std::vector<reply> statuses{lost(), empty_pod, empty_pod};
   bool has_users = false;
   bool loses_answer = false;
   int restore_status = 0;
@@ -267,4 +272,18 @@ TEST_CASE_FIXTURE(release, "nothing is restored beside a running cluster") {
   CHECK(prepare(0, {"--restore", "saved"}) == outcome::done);
   CHECK(restores == 0);
   CHECK(configuration().ends_with("join = true\n"));
+}
+
+TEST_CASE_FIXTURE(release,
+                  "nothing is restored beside a pod that may have data") {
+  for (auto& x : {lost(), refusal(401), success("{}"),
+                  success(R"({"cluster_id":"5f1c0de2a9b34e77"})")}) {
+    statuses.back() = x;
+    go_down();
+    CHECK(prepare(0, {"--restore", "saved"}) == outcome::not_done);
+    CHECK(!has("kvnode.conf"));
+  }
+  go_down(std::chrono::seconds{60});
+  CHECK(prepare(0, {"--restore", "saved"}) == outcome::done);
+  CHECK(restores == 0);
 }
