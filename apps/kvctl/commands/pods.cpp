@@ -332,11 +332,26 @@ command_result start_further_pod(const starting_pod& pod, const options& opts,
   return {};
 }
 
+/// Whether a pod is member `number + 1`, as far as is known. Only a running cluster is asked,
+/// since any other may need this pod's vote.
+bool has_initial_id(const starting_pod& pod, const options& opts,
+                    const environment& env) {
+  if (pod.number >= pod.initial_pods() || stored_id(pod) > pod.initial_pods())
+    return false;
+  if (!cluster_runs(opts, env))
+    return true;
+  auto members = read_members(opts, env);
+  return members.end.code != outcome::done
+         || std::ranges::any_of(members.ids_by_address, [&](auto& x) {
+              return x.second == pod.number + 1;
+            });
+}
+
 command_result start_pod(const starting_pod& pod, const options& opts,
                          const environment& env) {
   try {
-    return pod.number < pod.initial_pods() ? start_initial_pod(pod, opts, env)
-                                           : start_further_pod(pod, opts, env);
+    return has_initial_id(pod, opts, env) ? start_initial_pod(pod, opts, env)
+                                          : start_further_pod(pod, opts, env);
   } catch (const std::system_error& x) {
     return {outcome::not_done, x.what()};
   }

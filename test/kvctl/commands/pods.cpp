@@ -241,6 +241,19 @@ TEST_CASE_FIXTURE(release, "a further pod adds itself once, and anew after "
   CHECK((has("removed/log") && !has("member")));
 }
 
+TEST_CASE_FIXTURE(release, "an initial pod joins anew after its removal") {
+  write("member/log");
+  CHECK(prepare(2) == outcome::done);
+  CHECK(configuration().starts_with("id = 3\n"));
+  members.erase(3);
+  CHECK(prepare(2) == outcome::done);
+  CHECK(ids() == "124");
+  CHECK((has("removed/log") && !has("member")));
+  go_down();
+  CHECK(prepare(2) == outcome::done);
+  CHECK(configuration().starts_with("id = 4\n"));
+}
+
 TEST_CASE_FIXTURE(release, "without a leader, only a known member starts") {
   go_down();
   CHECK(prepare(3) == outcome::not_done);
