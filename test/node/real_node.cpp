@@ -266,11 +266,15 @@ TEST_CASE_FIXTURE(node_fixture,
   CHECK_FALSE(without_join);
   settings.join = true;
   CHECK(start()->stop(std::chrono::seconds(10)));
-  settings.members = {"a:1", "a:1", "127.0.0.1:0"};
+  settings.members = {"127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:0"};
   settings.id = server_id{3};
+  settings.data_dir += "/third";
+  CHECK(start()->stop(std::chrono::seconds(10)));
+  settings.join = false;
   auto refused = node::start(*sys, settings);
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().text.find("contains a:1 twice") != std::string::npos);
+  CHECK(refused.error().text.find("contains 127.0.0.1:1 twice")
+        != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(node_fixture,

@@ -62,11 +62,10 @@ result_of<done> detail::tidy(node_settings& cfg) {
     return bad(fmt::format("id {} is not in the list of members. The id is the "
                            "position in that list: 1 to {}",
                            cfg.id.value, cfg.members.size()));
-  // A joining member may reuse the address of a member that was removed.
-  auto& own = cfg.members[cfg.id.value - 1];
+  // Members that have joined may have the addresses of removed ones.
   std::set<std::string> seen;
   for (auto& x : cfg.members)
-    if (!seen.insert(x).second && !(cfg.join && x == own))
+    if (!cfg.join && !seen.insert(x).second)
       return bad(fmt::format("the list of members contains {} twice", x));
   if (!cfg.listen.empty()) {
     auto addresses = parse_listen_addresses(cfg.listen);
