@@ -131,10 +131,11 @@ std::string_view own_user(const rpc& call) {
 
 // -- logins -------------------------------------------------------------------
 
-rpc_error wrong_password() {
+rpc_error
+wrong_password(const char* reason = "the user or the password is wrong") {
   return {grpc_code::invalid_argument,
           "etcdserver: authentication failed, invalid user ID or password",
-          "the user or the password is wrong"};
+          reason};
 }
 
 void give_token(rpc& call, std::string token) {
@@ -230,7 +231,8 @@ void serve_authenticate(rpc& call, pb::AuthenticateRequest& x) {
     if (facts.changes->needs_users())
       log_in_user(call, name, password);
     else if (facts.tokens)
-      call.fail(wrong_password());
+      call.fail(
+        wrong_password("users are disabled, and this is no token of --tokens"));
     else
       log_in_ahead(call, name, password);
   });
