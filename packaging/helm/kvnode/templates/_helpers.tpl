@@ -20,6 +20,15 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 {{- end }}
 
+{{/* YAML reads `off` as false. Without toJson, 1572864 would become 1.572864e+06. */}}
+{{- define "kvnode.optionValue" -}}
+{{- if kindIs "string" . }}{{ . }}
+{{- else if kindIs "bool" . }}{{ ternary "on" "off" . }}
+{{- else if kindIs "slice" . }}{{ join "," . }}
+{{- else }}{{ toJson . }}
+{{- end }}
+{{- end }}
+
 {{/* What all pods have in common. */}}
 {{- define "kvnode.pod" -}}
 automountServiceAccountToken: false

@@ -15,6 +15,11 @@
 {{- range $name, $_ := pick .Values.options "id" "cluster" "join" "port" "data-dir" "config" }}
 {{- fail (printf "options.%s is set by the chart" $name) }}
 {{- end }}
+{{- range $name, $value := dict "options.cluster-id" (get .Values.options "cluster-id") "image.tag" .Values.image.tag }}
+{{- if and (kindIs "float64" $value) (contains "e" (toString $value)) }}
+{{- fail (printf "put %s in quotes; YAML reads it as a number" $name) }}
+{{- end }}
+{{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- if ne $initial (int (dig "metadata" "annotations" "kvnode/initial-replicas" $initial .)) }}
 {{- fail "initialReplicas cannot change" }}

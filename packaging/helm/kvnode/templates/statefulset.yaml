@@ -75,8 +75,9 @@ spec:
             - --tokens=/mnt/tokens/tokens
             {{- end }}
             {{- range $name, $value := .Values.options }}
-            {{- /* Without toJson, 1572864 would become 1.572864e+06. */}}
-            - {{ printf "--%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
+            {{- if not (kindIs "invalid" $value) }}
+            - {{ printf "--%s=%s" $name (include "kvnode.optionValue" $value) | quote }}
+            {{- end }}
             {{- end }}
           env:
             {{- include "kvnode.env" . | nindent 12 }}
