@@ -35,7 +35,8 @@ data:
   size: 8Gi
   storageClass: ""
 
-# A second volume for each member. See also the options backup-every and backup-keep.
+# A second volume for each member. It must hold one backup more than the option backup-keep
+# (24 by default), so 16Gi are enough for a store of about 600Mi.
 backups:
   enabled: true
   size: 16Gi
