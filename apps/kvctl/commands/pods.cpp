@@ -72,6 +72,13 @@ command_result change_at(uint64_t index, request change, const options& opts,
   return call(change, opts, env).end;
 }
 
+const char* advice_for(const command_result& x) {
+  return x.code == outcome::invalid
+           ? ". If the cluster has tokens or users, the chart needs "
+             "tokens.secretName or users.secretName"
+           : "";
+}
+
 /// Calls `round` until it returns a result, or fails for good or for too long.
 /// @param round Returns how far it has come, and whether that is the end.
 template <class F>
@@ -79,9 +86,7 @@ command_result in_rounds(const environment& env, F round) {
   std::string said;
   for (auto end = env.now() + patience_of_pods;;) {
     auto [result, is_over] = round();
-    if (result.code == outcome::invalid)
-      result.problem += ". If the cluster has tokens or users, the chart needs "
-                        "tokens.secretName or users.secretName";
+    result.problem += advice_for(result);
     if (is_over || result.code == outcome::invalid)
       return result;
     if (env.now() >= end)
@@ -267,14 +272,17 @@ command_result restore_or_join(const starting_pod& pod, const options& opts,
       env.warn("the cluster runs, so this pod joins it and restores nothing");
       return {{}, true};
     }
-    auto empty = std::ranges::count_if(
-      ask_pods({.target = "/status"}, opts, env), has_no_cluster);
-    if (std::cmp_greater_equal(empty, pod.initial_pods() - 1))
+    auto statuses = ask_pods({.target = "/status"}, opts, env);
+    if (std::cmp_greater_equal(std::ranges::count_if(statuses, has_no_cluster),
+                               pod.initial_pods() - 1))
       return {restore_backup(pod, env), true};
-    return {{outcome::not_done,
-             "the restore waits until the other initial pods run, with empty "
-             "data volumes and without options.cluster-id"},
-            false};
+    std::string problem
+      = "the restore waits until the other initial pods run with empty volumes";
+    for (size_t i = 1; i < statuses.size(); ++i)
+      if (auto& x = statuses[i]; !has_no_cluster(x))
+        problem += fmt::format("; pod {}: {}", i,
+                               x.status == 200 ? "it has data" : reason_of(x));
+    return {{outcome::not_done, problem}, false};
   });
 }
 
@@ -283,7 +291,9 @@ command_result start_initial_pod(const starting_pod& pod, const options& opts,
   auto restores = !pod.backup.empty();
   if (restores && pod.number == 0) {
     if (has_member(pod.volume / "member"))
-      env.warn("this pod has data, so it does not restore " + pod.backup);
+      env.warn(fmt::format("this pod has run before, so it does not restore "
+                           "{}. To restore, delete its data volume",
+                           pod.backup));
     else if (auto end = restore_or_join(pod, opts, env);
              end.code != outcome::done)
       return end;
@@ -341,10 +351,13 @@ bool has_initial_id(const starting_pod& pod, const options& opts,
   if (!cluster_runs(opts, env))
     return true;
   auto members = read_members(opts, env);
-  return members.end.code != outcome::done
-         || std::ranges::any_of(members.ids_by_address, [&](auto& x) {
-              return x.second == pod.number + 1;
-            });
+  if (members.end.code == outcome::done)
+    return std::ranges::any_of(members.ids_by_address, [&](auto& x) {
+      return x.second == pod.number + 1;
+    });
+  env.warn(fmt::format("cannot check whether this member was removed: {}{}",
+                       members.end.problem, advice_for(members.end)));
+  return true;
 }
 
 command_result start_pod(const starting_pod& pod, const options& opts,

@@ -295,6 +295,7 @@ TEST_CASE_FIXTURE(release,
     go_down();
     CHECK(prepare(0, {"--restore", "saved"}) == outcome::not_done);
     CHECK(!has("kvnode.conf"));
+    CHECK(problem.find("empty volumes; pod 2: ") != problem.npos);
   }
   go_down(std::chrono::seconds{60});
   CHECK(prepare(0, {"--restore", "saved"}) == outcome::done);
