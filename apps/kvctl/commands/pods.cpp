@@ -288,6 +288,11 @@ command_result restore_or_join(const starting_pod& pod, const options& opts,
 
 command_result start_initial_pod(const starting_pod& pod, const options& opts,
                                  const environment& env) {
+  if (auto stored = stored_id(pod); stored != 0 && stored != pod.number + 1)
+    return {outcome::invalid,
+            fmt::format("this volume belongs to member {}, not {}. Install the "
+                        "chart with its former initialReplicas",
+                        stored, pod.number + 1)};
   auto restores = !pod.backup.empty();
   if (restores && pod.number == 0) {
     if (has_member(pod.volume / "member"))

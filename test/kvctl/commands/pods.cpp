@@ -254,6 +254,12 @@ TEST_CASE_FIXTURE(release, "an initial pod joins anew after its removal") {
   CHECK(configuration().starts_with("id = 4\n"));
 }
 
+TEST_CASE_FIXTURE(release, "a wrong number of initial pods changes no id") {
+  write("kvnode.conf", "id = 3\n");
+  CHECK(prepare(1) == outcome::invalid);
+  CHECK(configuration() == "id = 3\n");
+}
+
 TEST_CASE_FIXTURE(release, "without a leader, only a known member starts") {
   go_down();
   CHECK(prepare(3) == outcome::not_done);
