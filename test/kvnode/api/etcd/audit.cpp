@@ -233,7 +233,7 @@ TEST_CASE_FIXTURE(
        R"({"name":"secret-ops","password":"ops"})");
   http->calls().on(asked.back().id, raft::outcome{});
   check("etcdserverpb.Auth/Authenticate",
-        "refused: the user or the password is wrong");
+        "refused: users are disabled, and this is no token of --tokens");
   call("KV/Put", "wrong", "");
   check("etcdserverpb.KV/Put", "refused: the token is not valid");
   call("Maintenance/MoveLeader", "app", "\x08\x02");
