@@ -112,4 +112,10 @@ capacity_guard::capacity_guard(options& opts, http_settings& http,
   task_.emplace(capacity_watch::interval, measure);
 }
 
+size_t capacity_guard::max_watches() const {
+  // A watch takes a tenth of this.
+  constexpr size_t memory_per_watch = 8 << 10;
+  return watch_->report().usable_memory / memory_per_watch;
+}
+
 } // namespace kvnode

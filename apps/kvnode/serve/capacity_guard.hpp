@@ -34,6 +34,8 @@ public:
     return watch_;
   }
 
+  size_t max_watches() const;
+
 private:
   std::shared_ptr<capacity_watch> watch_;
   std::optional<caf::raft::repeated_task> task_;

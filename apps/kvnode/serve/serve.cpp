@@ -353,6 +353,7 @@ int run_member(const process_parts& process) {
   facts->capacity = capacity.watch();
   auto service = make_service_settings(content, http_cfg);
   service.watches.counts = facts->watches;
+  service.watches.per_member = capacity.max_watches();
   add_store_service(http_cfg, service);
   caf::actor_system_config cfg;
   raft::configure(cfg);

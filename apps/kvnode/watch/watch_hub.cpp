@@ -117,8 +117,12 @@ std::unique_ptr<watch> watch_hub::add(watch_topic topic, version_t first,
   if (weight_ + weight > limits_.per_thread
       || held + weight > limits_.per_connection)
     return nullptr;
-  if (limits_.counts)
-    ++limits_.counts->open;
+  if (auto& all = limits_.counts) {
+    if (all->weight + weight > limits_.per_member)
+      return nullptr;
+    all->weight += weight;
+    ++all->open;
+  }
   weight_ += weight;
   weight_by_connection_[connection] += weight;
   auto bounds = present();
@@ -144,9 +148,11 @@ std::unique_ptr<watch> watch_hub::add(watch_topic topic, version_t first,
 }
 
 void watch_hub::remove(watch& x) {
-  if (limits_.counts)
-    --limits_.counts->open;
   auto weight = weight_of(*x.feed_.topic);
+  if (auto& all = limits_.counts) {
+    all->weight -= weight;
+    --all->open;
+  }
   weight_ -= weight;
   if ((weight_by_connection_[x.connection_] -= weight) == 0)
     weight_by_connection_.erase(x.connection_);

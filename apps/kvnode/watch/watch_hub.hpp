@@ -83,6 +83,8 @@ struct watch_limits {
   // A watch counts once more for each 256 bytes of its range.
   size_t per_connection = 20'000;
   size_t per_thread = 100'000;
+  /// For all hubs that have the same `counts`.
+  size_t per_member = SIZE_MAX;
   /// A watch ends at a revision whose events are larger, as if that were compacted.
   size_t revision_bytes = SIZE_MAX;
   /// If set and false, all events but small ones wait.
@@ -120,6 +122,10 @@ public:
   raft::time_point turn(raft::time_point now);
 
   change_source::bounds present() const;
+
+  const watch_limits& limits() const {
+    return limits_;
+  }
 
   /// Begins to watch at the revision `first`, which may be in the future.
   /// @param connection Is the same for all watches of a client's connection.

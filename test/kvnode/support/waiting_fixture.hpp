@@ -54,8 +54,8 @@ struct waiting_fixture {
 
   direct_store store;
   raft::time_point now{std::chrono::hours(1)};
-  fake_thread thread{
-    {.changes = store.content, .watches = {.per_connection = 8}}};
+  fake_thread thread{{.changes = store.content,
+                      .watches = {.per_connection = 8, .per_member = 100}}};
   watch_hub& hub = thread.watches();
   std::deque<client> clients;
 };

@@ -464,6 +464,26 @@ TEST_CASE_FIXTURE(
   CHECK(events_encoded < 2200);
 }
 
+TEST_CASE("the hubs of a member share one limit") {
+  auto history = std::make_shared<listed_changes>();
+  watch_limits limits{.per_member = 3,
+                      .counts = std::make_shared<watch_counts>()};
+  watch_hub first{history, [] {}, limits};
+  watch_hub second{history, [] {}, limits};
+  recorder sink;
+  auto add = [&](watch_hub& to, size_t key_bytes) {
+    return to.add({.key = std::string(key_bytes, 'a'), .encode = encode_name},
+                  history->newest + 1, sink);
+  };
+  auto large = add(first, 300);
+  CHECK_FALSE(add(second, 300));
+  auto small = add(second, 1);
+  CHECK(small);
+  CHECK_FALSE(add(first, 1));
+  large.reset();
+  CHECK(add(second, 300));
+}
+
 TEST_CASE("the hub counts open watches, their lag and their cancellations") {
   auto history = std::make_shared<listed_changes>();
   auto counts = std::make_shared<watch_counts>();

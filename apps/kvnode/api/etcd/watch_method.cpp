@@ -5,6 +5,7 @@
 #include "kvnode/watch/watch_hub.hpp"
 
 #include <caf/raft/http/audit.hpp>
+#include <caf/raft/http/protocol_session.hpp>
 
 #include <fmt/format.h>
 
@@ -229,14 +230,23 @@ private:
 
   // -- requests ---------------------------------------------------------------
 
+  /// All streams together may wait for as many watches as the member may have.
+  bool may_hold(size_t bytes) const {
+    auto requests = (waiting_bytes_.others() + bytes) / bytes_per_request;
+    return bytes <= guaranteed_bytes
+           || (bytes <= most_waiting_bytes
+               && requests <= hub().limits().per_member);
+  }
+
   void on_request(std::string_view bytes) override {
     waiting_request x{.bytes = bytes.size() + bytes_per_request};
     if (!parse(bytes, x.message))
       return;
-    if (waiting_bytes_ + x.bytes > most_waiting_bytes)
+    auto own = waiting_bytes_.get() + x.bytes;
+    if (!may_hold(own))
       return fail({grpc_code::unavailable, "etcdserver: too many requests"});
     start_ticks();
-    waiting_bytes_ += x.bytes;
+    waiting_bytes_.set(own);
     waiting_.push_back(std::move(x));
     serve_requests(0);
   }
@@ -265,7 +275,7 @@ private:
         cancel(x.cancel_request().watch_id());
       else if (x.has_progress_request())
         wanted_progress_ = std::max(hub().present().newest, version_t{1});
-      waiting_bytes_ -= waiting_.front().bytes;
+      waiting_bytes_.set(waiting_bytes_.get() - waiting_.front().bytes);
       waiting_.pop_front();
       answer_progress();
     }
@@ -415,7 +425,7 @@ private:
   /// The watches that wait for room.
   std::vector<int64_t> held_;
   std::deque<waiting_request> waiting_;
-  size_t waiting_bytes_ = 0;
+  share waiting_bytes_{start_.facts.watches->waiting_bytes};
   bool awaits_barrier_ = false;
   /// The newest revision when the client asked for progress; zero: it is answered.
   version_t wanted_progress_{};

@@ -132,6 +132,28 @@ TEST_CASE_FIXTURE(stream_fixture, "a watch from now waits for a barrier") {
   CHECK(heard() == "#1 @5 +b5;");
 }
 
+TEST_CASE_FIXTURE(stream_fixture,
+                  "streams share the limit for waiting requests") {
+  auto holds = [&](size_t count) {
+    auto& all = facts.watches->waiting_bytes;
+    open({});
+    stream->channel.failure = raft::errc::no_leader;
+    for (size_t i = 0; i < count; ++i) {
+      auto before = all.load();
+      create(R"("key":"YQ==")");
+      if (all == before)
+        return false;
+    }
+    return true;
+  };
+  CHECK(holds(90));
+  CHECK_FALSE(holds(20));
+  CHECK(holds(10));
+  for (auto& x : clients)
+    x.served.reset();
+  CHECK(facts.watches->waiting_bytes == 0);
+}
+
 TEST_CASE_FIXTURE(stream_fixture, "a compacted watch is created and canceled") {
   put("a");
   run(compact_history{version_t{remove("a")}});
