@@ -170,6 +170,8 @@ private:
       });
     run(transaction{.success = {put, own, oldest_key()}},
         [this](const store_result& x) {
+          // No limit counts the value while the contender waits.
+          std::string{}.swap(*request_.mutable_value());
           auto& parts = x.transaction.parts;
           leave_ = command_to_leave(prefix_, own_key_in(x), start_.facts);
           created_ = number_of(own_key_in(x).created);
