@@ -12,6 +12,7 @@
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -22,6 +23,7 @@
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -184,14 +186,23 @@ void flush_path(const fs::path& path) {
                             "cannot flush " + path.string()};
 }
 
+/// kvnode takes the address at the position of its id for its own.
+std::string addresses_for(const starting_pod& pod, uint64_t id) {
+  std::vector<std::string> all;
+  std::istringstream list{pod.cluster};
+  for (std::string x; std::getline(list, x, ',');)
+    all.push_back(x);
+  if (id > all.size())
+    all.resize(id, pod.address);
+  else if (id != pod.number + 1)
+    all.at(id - 1) = pod.address;
+  return fmt::format("{}", fmt::join(all, ","));
+}
+
 void write_configuration(const starting_pod& pod, uint64_t id, bool joins,
                          const environment& env) {
-  auto cluster = pod.cluster;
-  // The list needs an address for each id up to the member's own.
-  for (auto i = pod.initial_pods(); i < id; ++i)
-    cluster += "," + pod.address;
-  auto text = fmt::format("id = {}\ncluster = {}\njoin = {}\n", id, cluster,
-                          joins);
+  auto text = fmt::format("id = {}\ncluster = {}\njoin = {}\n", id,
+                          addresses_for(pod, id), joins);
   auto aside = pod.volume / "kvnode.conf.new";
   auto* to = std::fopen(aside.c_str(), "we");
   auto is_written = to != nullptr && std::fputs(text.c_str(), to) >= 0;
@@ -286,24 +297,15 @@ command_result restore_or_join(const starting_pod& pod, const options& opts,
   });
 }
 
-command_result start_initial_pod(const starting_pod& pod, const options& opts,
-                                 const environment& env) {
-  if (auto stored = stored_id(pod); stored != 0 && stored != pod.number + 1)
-    return {outcome::invalid,
-            fmt::format("this volume belongs to member {}, not {}. Install the "
-                        "chart with its former initialReplicas",
-                        stored, pod.number + 1)};
-  auto restores = !pod.backup.empty();
-  if (restores && pod.number == 0) {
-    if (has_member(pod.volume / "member"))
-      env.warn(fmt::format("this pod has run before, so it does not restore "
-                           "{}. To restore, delete its data volume",
-                           pod.backup));
-    else if (auto end = restore_or_join(pod, opts, env);
-             end.code != outcome::done)
-      return end;
-  }
-  write_configuration(pod, pod.number + 1, restores, env);
+command_result restore_if_due(const starting_pod& pod, const options& opts,
+                              const environment& env) {
+  if (pod.backup.empty() || pod.number != 0)
+    return {};
+  if (stored_id(pod) <= 1 && !has_member(pod.volume / "member"))
+    return restore_or_join(pod, opts, env);
+  env.warn(fmt::format("this pod has run before, so it does not restore "
+                       "{}. To restore, delete its data volume",
+                       pod.backup));
   return {};
 }
 
@@ -351,14 +353,16 @@ command_result start_further_pod(const starting_pod& pod, const options& opts,
 /// since any other may need this pod's vote.
 bool has_initial_id(const starting_pod& pod, const options& opts,
                     const environment& env) {
-  if (pod.number >= pod.initial_pods() || stored_id(pod) > pod.initial_pods())
+  auto id = pod.number + 1;
+  auto stored = stored_id(pod);
+  if (id > pod.initial_pods() || (stored != 0 && stored != id))
     return false;
   if (!cluster_runs(opts, env))
     return true;
   auto members = read_members(opts, env);
   if (members.end.code == outcome::done)
     return std::ranges::any_of(members.ids_by_address, [&](auto& x) {
-      return x.second == pod.number + 1;
+      return x.second == id && (stored == id || x.first == pod.address);
     });
   env.warn(fmt::format("cannot check whether this member was removed: {}{}",
                        members.end.problem, advice_for(members.end)));
@@ -368,8 +372,12 @@ bool has_initial_id(const starting_pod& pod, const options& opts,
 command_result start_pod(const starting_pod& pod, const options& opts,
                          const environment& env) {
   try {
-    return has_initial_id(pod, opts, env) ? start_initial_pod(pod, opts, env)
-                                          : start_further_pod(pod, opts, env);
+    if (auto end = restore_if_due(pod, opts, env); end.code != outcome::done)
+      return end;
+    if (!has_initial_id(pod, opts, env))
+      return start_further_pod(pod, opts, env);
+    write_configuration(pod, pod.number + 1, !pod.backup.empty(), env);
+    return {};
   } catch (const std::system_error& x) {
     return {outcome::not_done, x.what()};
   }

@@ -256,8 +256,30 @@ TEST_CASE_FIXTURE(release, "an initial pod joins anew after its removal") {
 
 TEST_CASE_FIXTURE(release, "a wrong number of initial pods changes no id") {
   write("kvnode.conf", "id = 3\n");
-  CHECK(prepare(1) == outcome::invalid);
-  CHECK(configuration() == "id = 3\n");
+  go_down();
+  CHECK(prepare(1) == outcome::done);
+  CHECK(configuration()
+        == "id = 3\ncluster = a:1,b:1," + address_of(1) + "\njoin = true\n");
+}
+
+TEST_CASE_FIXTURE(release, "no pod takes the id or the address of another") {
+  members = {{1, address_of(0)}};
+  last_id = 1;
+  CHECK(prepare(2) == outcome::done);
+  CHECK(configuration().starts_with("id = 2\ncluster = a:1," + address_of(2)));
+  fs::remove(volume + "/kvnode.conf");
+  CHECK(prepare(1) == outcome::done);
+  CHECK(
+    configuration().starts_with("id = 3\ncluster = a:1,b:1," + address_of(1)));
+}
+
+TEST_CASE_FIXTURE(release, "a pod that has waited to restore asks for its id") {
+  members.erase(1);
+  members[++last_id] = address_of(0);
+  statuses.back() = lost();
+  go_down(std::chrono::seconds{60});
+  CHECK(prepare(0, {"--restore", "saved"}) == outcome::done);
+  CHECK(configuration().starts_with("id = 4\n"));
 }
 
 TEST_CASE_FIXTURE(release, "without a leader, only a known member starts") {

@@ -75,7 +75,7 @@ spec:
             - --tokens=/mnt/tokens/tokens
             {{- end }}
             {{- range $name, $value := .Values.options }}
-            {{- if not (kindIs "invalid" $value) }}
+            {{- if not (has (toJson $value) (list "null" "[]")) }}
             - {{ printf "--%s=%s" $name (include "kvnode.optionValue" $value) | quote }}
             {{- end }}
             {{- end }}
