@@ -37,16 +37,20 @@ std::string members_table(const json& members) {
   return table(rows);
 }
 
-/// Makes the leader the first endpoint.
-/// @returns False if it is not known to be one of several.
+/// Makes the leader the first endpoint, or else a member that follows it.
+/// @returns False if no such member is known to be one of several.
 bool put_leader_first(options& opts, const environment& env) {
   if (opts.endpoints.size() == 1)
     return false;
   auto members = ask_all(opts, env);
   auto leader = find_leader(members);
-  if (!leader || !leader->endpoint || are_of_several_groups(members))
+  if (!leader || are_of_several_groups(members))
     return false;
-  move_to_front(opts.endpoints, *leader->endpoint);
+  auto follower = std::ranges::find_if(members, [&](const member_status& x) {
+    return has_status(x) && x.status.at("leader") == leader->id;
+  });
+  move_to_front(opts.endpoints, leader->endpoint.value_or(static_cast<size_t>(
+                                  follower - members.begin())));
   return true;
 }
 
@@ -58,6 +62,8 @@ command_result list_members(options opts, const environment& env) {
   if (found.end.code != outcome::done)
     return found.end;
   auto body = json::parse(found.answer.body);
+  if (body.at("members").empty())
+    return {outcome::not_done, "the member that answered is in no cluster yet"};
   return print_read(env, opts.json ? json_line(body)
                                    : members_table(body.at("members")));
 }

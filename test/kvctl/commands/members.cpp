@@ -42,11 +42,20 @@ TEST_CASE("a dry run or an index makes a repetition harmless") {
 }
 
 TEST_CASE("the leader is asked for the members") {
-  auto members = R"({"index":4,"members":[]})";
+  auto members = R"({"index":4,"members":[{"id":2}]})";
   stage x{{status_reply(1, "follower", "2"), status_reply(2, "leader", "2"),
            success(members)}};
   CHECK(x.run({"member", "list", "--json"})
         == std::string{"done|"} + members + "\n|");
+  CHECK(x.asked().back() == "h:2 GET /members");
+}
+
+TEST_CASE("a member without a cluster gives no list of members") {
+  auto none = success(R"({"members":[]})");
+  CHECK(stage{{none}}.run({"member", "list"}).starts_with("not done|"));
+  stage x{{status_reply(1, "follower", "null"),
+           status_reply(2, "follower", "3"), none}};
+  x.run({"member", "list", "--endpoints", "h:1,h:2"});
   CHECK(x.asked().back() == "h:2 GET /members");
 }
 
