@@ -56,7 +56,12 @@ request page_request(const listing& wanted, std::string_view start,
     add_query(result, "start=" + percent_encoded(start));
   if (wanted.revision != 0)
     add_query(result, fmt::format("revision={}", wanted.revision));
-  set_consistency(result, wanted.consistency);
+  // Another member may take over, and may not have that revision yet.
+  auto may_lag = wanted.consistency == "local"
+                 || wanted.consistency.starts_with("at-");
+  set_consistency(result, may_lag && wanted.revision != 0
+                            ? fmt::format("at-least:{}", wanted.revision)
+                            : wanted.consistency);
   return result;
 }
 

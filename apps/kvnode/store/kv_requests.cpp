@@ -170,8 +170,8 @@ std::string_view to_string(store_error x) {
     case store_error::future_revision:
       return "this revision is in the future";
     case store_error::too_much:
-      return "the request reads or deletes too much: use a limit or smaller "
-             "ranges";
+      return "the request reads or deletes too much: use a smaller limit or "
+             "range";
     case store_error::denied:
       return "the token may not use this lease or these keys";
     case store_error::no_space:

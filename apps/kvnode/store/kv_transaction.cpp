@@ -303,8 +303,8 @@ private:
         return true;
       if (x.sort_by == key_field::value)
         used_.steps += found.value.size / bytes_of_step;
-      needed += record_overhead + found.key.size()
-                + (x.keys_only ? 0 : found.value.size);
+      auto bytes = found.key.size() + (x.keys_only ? 0 : found.value.size);
+      needed += record_overhead + bytes;
       if (may_cut && needed > std::min(limits_.page_bytes, limits_.result_bytes)
           && !records.empty()) {
         result.more = true;
@@ -317,7 +317,7 @@ private:
       used_.sorted_bytes = std::max(used_.sorted_bytes, sorted_bytes);
       if (!result.more)
         before_last_record = result.count - 1;
-      taken += found.key.size() + found.value.size;
+      taken += bytes;
       auto size = records.size();
       if (x.page_bytes > 0 && is_in_key_order(x)
           && (size == x.limit || (size > 1 && taken > x.page_bytes)))

@@ -131,6 +131,14 @@ TEST_CASE("all pages of a list are of one revision, or the list fails") {
   CHECK(x.asked().at(1) == "h:1 GET /kv?limit=1000&start=b&revision=7");
 }
 
+TEST_CASE("further pages wait for the revision of the first") {
+  for (auto* way : {"local", "at-least:2", "at-most:1s"}) {
+    stage x{{success(R"({"items":[],"next":"b","revision":7})"), refusal(410)}};
+    x.run({"list", "--consistency", way});
+    CHECK(x.asked().at(1).ends_with("&revision=7&consistency=at-least:7"));
+  }
+}
+
 TEST_CASE("further pages begin at a key of any bytes") {
   stage x{{success(R"({"items":[],"next_base64":"Yf8v"})")}};
   x.run({"list", "a", "--limit", "5000"});

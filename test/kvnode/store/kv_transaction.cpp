@@ -165,6 +165,9 @@ TEST_CASE("a read filters, sorts and limits, and counts the whole range") {
     CHECK(got.revision == version_t{7});
   }
   CHECK(keys_in(kv.one(read_keys{.keys = all, .page_bytes = 1})) == "ab");
+  CHECK(
+    keys_in(kv.one(read_keys{.keys = all, .keys_only = true, .page_bytes = 2}))
+    == "abc");
   CHECK(keys_in(kv.one(read_keys{.keys = all, .page_bytes = 4})) == "abc");
   auto bare = kv.one(read_keys{.keys = {"b"}, .keys_only = true});
   CHECK(show(bare.records.at(0)) == "b=(6,6,1)@7");
