@@ -55,7 +55,7 @@ struct waiting_fixture {
   direct_store store;
   raft::time_point now{std::chrono::hours(1)};
   fake_thread thread{{.changes = store.content,
-                      .watches = {.per_connection = 8, .per_member = 100}}};
+                      .watches = {.per_connection = 8, .per_member = 50}}};
   watch_hub& hub = thread.watches();
   std::deque<client> clients;
 };

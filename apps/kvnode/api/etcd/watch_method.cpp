@@ -232,7 +232,8 @@ private:
 
   /// All streams together may wait for as many watches as the member may have.
   bool may_hold(size_t bytes) const {
-    auto requests = (waiting_bytes_.others() + bytes) / bytes_per_request;
+    // A watch of weight 1 may have as many bytes again in its keys.
+    auto requests = (waiting_bytes_.others() + bytes) / (2 * bytes_per_request);
     return bytes <= guaranteed_bytes
            || (bytes <= most_waiting_bytes
                && requests <= hub().limits().per_member);
