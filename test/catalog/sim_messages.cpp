@@ -25,7 +25,8 @@ struct write {
   std::string to;
   int64_t count = 1;
   bool asks = false;
-  /// "poison" makes the receiver throw, and "faint" the sender.
+  /// "poison" makes the receiver throw, and "faint" the sender. "differ" changes the
+  /// members of the sender differently.
   std::string text{};
 };
 
@@ -80,6 +81,8 @@ struct office_v1 {
   static constexpr bool snapshots = true;
 
   bool apply(index_t, const write& x) {
+    if (static int64_t calls = 0; x.text == "differ")
+      kept.sent[x.text] = ++calls;
     for (auto i = 0; i < x.count; ++i) {
       letter next{x.from, ++kept.sent[x.to], x.text};
       if (x.asks) {
@@ -394,6 +397,14 @@ TEST_CASE("messages are applied once and in order, also after a restore") {
     INFO("after the restore");
     check_books(trial.restored);
   });
+}
+
+TEST_CASE("a trial of messages finds members that differ") {
+  auto next = [](const std::string& group) {
+    return write{group, group, 0, false, "differ"};
+  };
+  CHECK_THROWS_WITH(try_messages<office_v1>(3, {"a"}, next, read_books{}),
+                    doctest::Contains("have different states"));
 }
 
 TEST_CASE_FIXTURE(offices, "groups sleep when their messages are delivered") {

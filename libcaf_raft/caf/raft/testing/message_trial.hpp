@@ -25,6 +25,8 @@ struct message_trial_plan {
   /// Reads the state of a group.
   std::function<void(sim_catalog&, const std::string&, bool is_restored)>
     read{};
+  /// The encoded query with which the members of each group are compared.
+  bytes query{};
 };
 
 void run_message_trial(const message_trial_plan& plan);
@@ -66,6 +68,7 @@ auto try_messages(uint64_t seed, const std::vector<std::string>& groups,
     auto& to = is_restored ? result.restored : result.answers;
     to[name] = *all.ask_group<Machine>(server_id{1}, name, query);
   };
+  plan.query = typed_machine<Machine>::encode_query(query);
   run_message_trial(plan);
   return result;
 }

@@ -107,6 +107,11 @@ public:
   /// @returns A failure that says what they wait for, if that takes longer than `limit`.
   result_of<done> await_messages(timespan limit);
 
+  /// Runs an encoded query at all members that are up. It is a violation if two members of a
+  /// group have different states after the same commands.
+  /// @pre `cfg.probe.compares_states` is set, and the clients rest.
+  void compare_members(const bytes& query);
+
   /// Returns what the members that are up say of themselves.
   std::map<group_id, std::vector<status>> statuses();
 

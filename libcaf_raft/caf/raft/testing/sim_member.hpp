@@ -157,7 +157,8 @@ public:
 
   /// Returns a state machine that reports to the listener, for a group of a catalog.
   std::unique_ptr<state_machine>
-  watch(group_id group, const node::machine_factory& make, bool may_throw);
+  watch(group_id group, const node::machine_factory& make, bool may_throw,
+        bool shows_states = false);
 
   // Answers go to the listener.
 

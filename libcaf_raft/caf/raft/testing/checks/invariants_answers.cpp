@@ -128,7 +128,7 @@ void invariants::on_clock_asked(group_id id, server_id member) {
 std::string invariants::reason_to_differ(group_id id, server_id x,
                                          server_id y) {
   machine_flaw flaw;
-  if (probe_.compares_states && !violation_)
+  if (probe_.compares_states && make_machine_ && !violation_)
     thrown_by(
       [&] { flaw = find_flaw(make_machine_, probe_, groups_[id].input); });
   switch (flaw.kind) {

@@ -100,20 +100,23 @@ bytes_view invariants::command_in(const entry& x) {
 /// @param before The last entry in the state of the member until now.
 void invariants::see_applied(group_view& group, const entry& x,
                              server_id member, index_t before) {
+  constexpr auto hint
+    = ": their timers may differ. Are the timers in the snapshot, and do "
+      "their deadlines depend on the commands alone?";
   auto command = command_in(x);
   auto [i, added] = group.applied.emplace(x.index(), crc32c(0, command));
   auto inner = operation_in(x);
   if (added && inner && std::next(i) != group.applied.end())
     complain(fmt::format("member {} applies the command of operation {}, which "
-                         "another member has left out",
-                         member.value, x.index().value));
+                         "another member has left out{}",
+                         member.value, x.index().value, hint));
   auto& log = group.log;
   if (auto next = group.applied.upper_bound(before);
       next != group.applied.end() && next->first < x.index()
       && log.at(next->first).is_operation)
     complain(fmt::format("member {} leaves out the command of operation {}, "
-                         "which another member has applied",
-                         member.value, next->first.value));
+                         "which another member has applied{}",
+                         member.value, next->first.value, hint));
   // No client submits the commands of timers and of other groups.
   if (added && inner && !std::holds_alternative<op::fire>(inner->what)
       && !is_message_operation(x.payload()))

@@ -27,19 +27,24 @@ member_answers ask_each(sim_cluster& sim, group_id group, const bytes& query,
                         const std::vector<server_id>& members, timespan limit) {
   // Shared, since answers may arrive after the time limit.
   auto found = std::make_shared<member_answers>();
+  auto errors = std::make_shared<std::map<server_id, std::string>>();
   for (auto id : members) {
     if (!sim.is_up(id))
       complain(sim, fmt::format("member {} is down", id.value));
     sim.submit(id, group, request_kind::query, query, limit,
-               [found, id](const outcome& x) {
+               [found, errors, id](const outcome& x) {
                  if (x.code == errc::none)
                    found->emplace(id, x.answer);
+                 else
+                   errors->emplace(id, fmt::format(": {} {}", to_string(x.code),
+                                                   x.text));
                });
   }
   sim.run_until([&] { return found->size() == members.size(); }, limit);
   for (auto id : members)
     if (!found->contains(id))
-      complain(sim, fmt::format("member {} does not answer", id.value));
+      complain(sim, fmt::format("member {} does not answer{}", id.value,
+                                (*errors)[id]));
   return *found;
 }
 

@@ -136,7 +136,8 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
     if (program.types.uses_time)
       setup.cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
     setup.machine = sim.process(id).watch(
-      group, [&] { return program.make(x.group); }, x.setup.halts);
+      group, [&] { return program.make(x.group); }, x.setup.halts,
+      sim.cfg_.probe.compares_states);
     if (auto last = setup.machine->applied_index())
       sim.rules().on_kept(group, id, last);
     auto member = sim.runtime(id).add_group(std::move(setup));
@@ -168,6 +169,8 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
 sim_catalog::sim_catalog(cluster_settings cfg, program_choice programs)
   : programs_(std::move(programs)),
     sim_(with_catalog(std::move(cfg))) {
+  // The table is of no use for experiments with the commands of other groups.
+  sim_.rules().set_machine(nullptr, sim_.cfg_.probe);
   sim_.start_all();
 }
 
@@ -178,7 +181,7 @@ sim_catalog::sim_catalog(cluster_settings cfg, const catalog_program& program)
 
 cluster_settings sim_catalog::with_catalog(cluster_settings cfg) {
   cfg.groups = {in_catalog::own_group};
-  cfg.probe = {};
+  cfg.probe = {.compares_states = cfg.probe.compares_states};
   cfg.make_machine = [this] { return make_checked_table(sim_.rules()); };
   cfg.change_settings = [this](server_id id, sim_release, settings& x) {
     auto options = programs_(id).options;
@@ -312,6 +315,26 @@ result_of<done> sim_catalog::await_messages(timespan limit) {
       return failure{errc::overloaded, "messages still wait." + waiting};
     sim_.run_for(std::chrono::milliseconds(250));
   }
+}
+
+void sim_catalog::compare_members(const bytes& query) {
+  if (!sim_.cfg_.probe.compares_states)
+    throw std::logic_error{"compare_members needs cfg.probe.compares_states"};
+  auto limit = settings{}.request_timeout;
+  std::map<group_id, std::vector<server_id>> asked;
+  for (auto id : sim_.ids())
+    if (auto* node = process_of(id))
+      for (auto& [group, member] : node->members) {
+        asked[group].push_back(id);
+        post_from_outside(member,
+                          submit{{}, request_kind::query, query, limit});
+      }
+  sim_.run_for(limit);
+  for (auto& [group, ids] : asked)
+    for (auto id : ids)
+      sim_.rules().compare_states(group, ids.front(), id);
+  // Throws if they differ.
+  sim_.run_for(std::chrono::milliseconds(1));
 }
 
 /// Returns the first group that lacks a copy although the plan has no problem for it.

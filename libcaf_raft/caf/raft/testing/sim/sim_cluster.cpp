@@ -64,7 +64,9 @@ sim_cluster::sim_cluster(cluster_settings cfg)
   // Two versions of a state machine may save the same state differently.
   if (cfg_.make_first_machine)
     cfg_.probe.compares_states = false;
-  rules_.set_machine(cfg_.make_machine, cfg_.probe);
+  // Experiments must not open the disk of a member.
+  rules_.set_machine(cfg_.make_machine_of ? nullptr : cfg_.make_machine,
+                     cfg_.probe);
   net_.conditions() = cfg_.network;
   net_.observe(this);
   net_.advance_to(now_);

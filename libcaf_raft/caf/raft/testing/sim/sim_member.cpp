@@ -422,9 +422,10 @@ void sim_process::start_group(group_id id, sim_disk& disk,
 
 std::unique_ptr<state_machine>
 sim_process::watch(group_id group, const node::machine_factory& make,
-                   bool may_throw) {
+                   bool may_throw, bool shows_states) {
   return std::make_unique<watched_machine>(
-    make, onlooker{link_, member_, group, may_throw}, runtime_->draw(), false);
+    make, onlooker{link_, member_, group, may_throw}, runtime_->draw(),
+    shows_states);
 }
 
 sim_process::~sim_process() {

@@ -82,6 +82,7 @@ public:
     sim_.run_for(2 * settings{}.request_timeout);
     settle();
     all_.await_messages(2min).value();
+    all_.compare_members(plan_.query);
     for (auto& name : plan_.groups)
       plan_.read(all_, name, is_restored);
   }
@@ -91,6 +92,7 @@ private:
     cluster_settings result;
     result.members = 5;
     result.seed = seed;
+    result.probe.compares_states = true;
     return result;
   }
 
