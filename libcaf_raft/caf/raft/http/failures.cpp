@@ -66,7 +66,8 @@ std::string_view usual_reason(errc code, bool only_reads) {
     case errc::session_ended:
       return "the session has ended";
     case errc::update_pending:
-      return "a member is not updated yet; nothing was done";
+      return "a member is not updated yet, or has not started; nothing was "
+             "done";
     case errc::machine_failed:
       return "the state machine of this member failed";
   }

@@ -128,7 +128,8 @@ found_cluster_as(cluster_id id, const first_member& cfg,
           !cfg.sets_aside && name != "LOCK" && name != "lost+found"
           && name != storage::unfinished_cluster
           && !name.starts_with(storage::before_recovery.prefix))
-        return failure{errc::invalid_argument, "it is not empty"};
+        return failure{errc::invalid_argument,
+                       "the data directory is not empty"};
     if (cfg.on_locked)
       cfg.on_locked();
     // The folder stays, so that no member starts here meanwhile.
