@@ -433,6 +433,16 @@ TEST_CASE("a difference is put down to its cause, and to no other") {
     CHECK(has(found, x) == (x == cause));
 }
 
+TEST_CASE("machines that are made for each member are compared") {
+  using machine = pool<flaw::random_state>;
+  cluster_settings cfg;
+  cfg.note_type<machine>();
+  cfg.make_machine_of = [](server_id, group_id) {
+    return std::make_unique<typed_machine<machine>>();
+  };
+  CHECK(has(run<machine>(cfg), "have different states"));
+}
+
 TEST_CASE("actors and clients see the time that entries get") {
   using std::chrono::system_clock;
   wall_time started;

@@ -40,7 +40,9 @@ TEST_CASE("a known cause replaces the advice to name other members") {
 
 TEST_CASE("a silent endpoint costs no command a second") {
   auto leads = status_reply(2, "leader", "2");
-  auto members = success(R"({"members":[],"losses_survived":0})");
+  auto members = success(
+    R"({"members":[{"id":2,"address":"h:2","voter":true}],)"
+    R"("losses_survived":0})");
   auto page = success(R"({"items":[],"next":"a"})");
   std::vector<reply> pages(20, page);
   pages.push_back(success(R"({"items":[],"next":null})"));
