@@ -25,8 +25,7 @@ struct write {
   std::string to;
   int64_t count = 1;
   bool asks = false;
-  /// "poison" makes the receiver throw, and "faint" the sender. "differ" changes the
-  /// members of the sender differently.
+  /// "poison" makes the receiver throw, and "faint" the sender.
   std::string text{};
 };
 
@@ -81,8 +80,6 @@ struct office_v1 {
   static constexpr bool snapshots = true;
 
   bool apply(index_t, const write& x) {
-    if (static int64_t calls = 0; x.text == "differ")
-      kept.sent[x.text] = ++calls;
     for (auto i = 0; i < x.count; ++i) {
       letter next{x.from, ++kept.sent[x.to], x.text};
       if (x.asks) {
@@ -154,6 +151,54 @@ struct office
   in_machine::outbox<office> outbox;
 };
 
+/// Has the flaw that the text of its commands names. Their answers do not show it.
+struct careless {
+  using commands = list<write, letter, in_machine::undelivered<letter>>;
+  using queries = list<read_books, read_backlog>;
+
+  bool apply(index_t, const write& x) {
+    static int64_t calls = 0;
+    flaw = x.text == "state" ? std::to_string(++calls) : x.text;
+    if (flaw == "message")
+      outbox.send(x.to, letter{x.from, ++calls});
+    if (flaw == "unsaved")
+      unsaved = ++calls;
+    return true;
+  }
+
+  int64_t apply(index_t, const letter&) {
+    return 0;
+  }
+
+  bool apply(index_t, const in_machine::undelivered<letter>&) {
+    return true;
+  }
+
+  int64_t query(read_books) const {
+    return flaw == "no answer" ? throw std::domain_error{flaw} : unsaved;
+  }
+
+  uint64_t query(const read_backlog&) {
+    if (flaw == "query")
+      flaw.clear();
+    return 0;
+  }
+
+  bytes save() const {
+    return to_bytes(flaw);
+  }
+
+  void load(bytes_view from) {
+    flaw = as_text(from);
+    if (flaw == "load")
+      throw std::domain_error{"no such format"};
+  }
+
+  std::string flaw;
+  int64_t unsaved = 0;
+  in_machine::outbox<careless> outbox;
+};
+
 struct publish {
   group_id to;
 };
@@ -213,7 +258,8 @@ struct shredder {
 } // namespace messages_test
 
 CAF_RAFT_REGISTER_FROM(raft::first_application_type_id + 1500,
-                       messages_test::office, messages_test::office_v1)
+                       messages_test::office, messages_test::office_v1,
+                       messages_test::careless)
 
 namespace messages_test {
 
@@ -399,12 +445,22 @@ TEST_CASE("messages are applied once and in order, also after a restore") {
   });
 }
 
-TEST_CASE("a trial of messages finds members that differ") {
-  auto next = [](const std::string& group) {
-    return write{group, group, 0, false, "differ"};
+TEST_CASE("a trial of messages finds the flaws of a machine") {
+  const std::pair<const char*, const char*> flaws[] = {
+    {"state", "have different states"},
+    {"message", "send different messages"},
+    {"unsaved", "answer a query differently"},
+    {"no answer", "does not answer"},
+    {"query", "a query changes the state"},
+    {"load", "no such format"},
   };
-  CHECK_THROWS_WITH(try_messages<office_v1>(3, {"a"}, next, read_books{}),
-                    doctest::Contains("have different states"));
+  for (auto& x : flaws) {
+    auto next = [&](const std::string& group) {
+      return write{group, group, 1, false, x.first};
+    };
+    CHECK_THROWS_WITH(try_messages<careless>(1, {"a"}, next, read_books{}),
+                      doctest::Contains(x.second));
+  }
 }
 
 TEST_CASE_FIXTURE(offices, "groups sleep when their messages are delivered") {

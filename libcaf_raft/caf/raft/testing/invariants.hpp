@@ -133,6 +133,10 @@ public:
   void on_thrown(group_id id, server_id member, index_t index,
                  const std::string& error);
 
+  /// The checksum of all messages that the state machine of a member has sent at this index.
+  void on_outbox(group_id id, server_id member, index_t index,
+                 uint32_t checksum);
+
   /// The state machine of a member has read a clock. The violation text names
   /// this as the likely cause if state machines diverge.
   void on_clock_asked(group_id id, server_id member);
@@ -260,6 +264,9 @@ private:
     std::optional<wall_time> time{};
     /// A state machine has got a command from inside this entry.
     bool is_operation = false;
+    /// As in `on_outbox`, of the first member that has told.
+    uint32_t sent = 0;
+    server_id sent_by{};
   };
 
   /// The name and the labels of a metric.

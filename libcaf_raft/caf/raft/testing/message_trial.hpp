@@ -27,6 +27,8 @@ struct message_trial_plan {
     read{};
   /// The encoded query with which the members of each group are compared.
   bytes query{};
+  machine_probe probe{};
+  machine_text text{};
 };
 
 void run_message_trial(const message_trial_plan& plan);
@@ -69,6 +71,8 @@ auto try_messages(uint64_t seed, const std::vector<std::string>& groups,
     to[name] = *all.ask_group<Machine>(server_id{1}, name, query);
   };
   plan.query = typed_machine<Machine>::encode_query(query);
+  plan.probe = probe_of_machine<Machine>();
+  plan.text = text_of_machine<Machine>();
   run_message_trial(plan);
   return result;
 }

@@ -107,9 +107,9 @@ public:
   /// @returns A failure that says what they wait for, if that takes longer than `limit`.
   result_of<done> await_messages(timespan limit);
 
-  /// Runs an encoded query at all members that are up. It is a violation if two members of a
-  /// group have different states after the same commands.
-  /// @pre `cfg.probe.compares_states` is set, and the clients rest.
+  /// Does for the running members of each group what `same_everywhere` does, and runs the
+  /// queries of `cfg.probe`.
+  /// @pre The clients rest, and each group has a majority.
   void compare_members(const bytes& query);
 
   /// Returns what the members that are up say of themselves.
@@ -125,6 +125,12 @@ private:
 
   using task_maker
     = std::function<in_actor::task<>(scheduled_actor*, const actor& catalog)>;
+
+  using outcomes_by_group = std::map<group_id, std::map<server_id, outcome>>;
+
+  outcomes_by_group ask_members(const bytes& query);
+
+  std::string compare_once(const bytes& query, std::set<group_id>& compared);
 
   template <class Handle, class Request>
   auto ask_as(server_id at, const Request& x, door by) {

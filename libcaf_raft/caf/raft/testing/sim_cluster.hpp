@@ -486,6 +486,8 @@ private:
                   bytes_view command) override;
   void on_answered(server_id member, group_id group, index_t index,
                    bytes_view answer) override;
+  void on_outbox(server_id member, group_id group, index_t index,
+                 uint32_t checksum) override;
   void on_thrown(server_id member, group_id group, index_t index,
                  const std::string& error) override;
   void on_clock_asked(server_id member, group_id group) override;

@@ -53,7 +53,12 @@ public:
                            bytes_view answer)
     = 0;
 
-  /// Its state machine has thrown an exception instead.
+  /// The checksum of all messages that this entry has made its state machine send.
+  virtual void on_outbox(server_id, group_id, index_t, uint32_t) {
+    // nop
+  }
+
+  /// Its state machine has thrown an exception instead of answering.
   virtual void on_thrown(server_id member, group_id group, index_t index,
                          const std::string& error)
     = 0;

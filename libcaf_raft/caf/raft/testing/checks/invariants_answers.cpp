@@ -51,6 +51,24 @@ void invariants::on_answered(group_id id, server_id member, index_t index,
     reason_to_differ(id, member, known.answered_by)));
 }
 
+void invariants::on_outbox(group_id id, server_id member, index_t index,
+                           uint32_t checksum) {
+  auto& log = groups_[id].log;
+  auto i = log.find(index);
+  if (i == log.end())
+    return;
+  if (auto& known = i->second; !known.sent_by) {
+    known.sent = checksum;
+    known.sent_by = member;
+  } else if (known.sent != checksum) {
+    complain(fmt::format(
+      "the state machines of members {} and {} send different messages: "
+      "entry {} must make all members send the same{}",
+      member.value, known.sent_by.value, to_string(known.id),
+      reason_to_differ(id, member, known.sent_by)));
+  }
+}
+
 void invariants::on_difference(group_id id, const bytes& query, server_id x,
                                const bytes& answer_of_x, server_id y,
                                const bytes& answer_of_y) {
@@ -153,6 +171,9 @@ std::string invariants::reason_to_differ(group_id id, server_id x,
   std::string result;
   if (members[x].asked_clock || members[y].asked_clock)
     result = clock_hint;
+  else if (!make_machine_)
+    result
+      = ". They may depend on a random number, an address or a global variable";
   auto has_loaded = members[x].loaded ? x : y;
   if (auto last = members[has_loaded].loaded)
     result += fmt::format(

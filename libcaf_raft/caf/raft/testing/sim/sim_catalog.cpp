@@ -3,6 +3,7 @@
 #include "caf/raft/catalog/catalog_actor.hpp"
 #include "caf/raft/catalog/catalog_client.hpp"
 #include "caf/raft/core/membership.hpp"
+#include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/node/node_runtime.hpp"
 #include "caf/raft/server/snapshot_export.hpp"
 #include "caf/raft/testing/checks/checked_table.hpp"
@@ -41,6 +42,16 @@ in_actor::task<> add_status(scheduled_actor* self, group_actor member,
   auto found = co_await fetch_status(self, member);
   if (found && found->members.value)
     (*to)[found->group].push_back(*found);
+}
+
+in_actor::task<> fetch_answer(scheduled_actor* self, group_actor member,
+                              bytes query, std::shared_ptr<outcome> to) {
+  awaited_reply<outcome> reply{self};
+  post(self, member,
+       submit{{}, request_kind::query, std::move(query), {}, reply.address()});
+  auto found = co_await reply.get();
+  if (found)
+    *to = *found;
 }
 
 /// Uses none of the rules in cluster/group_health.hpp, and nothing that the catalog knows.
@@ -181,7 +192,6 @@ sim_catalog::sim_catalog(cluster_settings cfg, const catalog_program& program)
 
 cluster_settings sim_catalog::with_catalog(cluster_settings cfg) {
   cfg.groups = {in_catalog::own_group};
-  cfg.probe = {.compares_states = cfg.probe.compares_states};
   cfg.make_machine = [this] { return make_checked_table(sim_.rules()); };
   cfg.change_settings = [this](server_id id, sim_release, settings& x) {
     auto options = programs_(id).options;
@@ -317,24 +327,70 @@ result_of<done> sim_catalog::await_messages(timespan limit) {
   }
 }
 
-void sim_catalog::compare_members(const bytes& query) {
-  if (!sim_.cfg_.probe.compares_states)
-    throw std::logic_error{"compare_members needs cfg.probe.compares_states"};
-  auto limit = settings{}.request_timeout;
-  std::map<group_id, std::vector<server_id>> asked;
+sim_catalog::outcomes_by_group sim_catalog::ask_members(const bytes& query) {
+  // Shared, since answers may arrive after the time limit.
+  auto found = std::make_shared<outcomes_by_group>();
   for (auto id : sim_.ids())
     if (auto* node = process_of(id))
-      for (auto& [group, member] : node->members) {
-        asked[group].push_back(id);
-        post_from_outside(member,
-                          submit{{}, request_kind::query, query, limit});
+      for (auto& x : node->members) {
+        std::shared_ptr<outcome> to{found, &(*found)[x.first][id]};
+        to->code = errc::outcome_unknown;
+        spawn_task(id, door::node,
+                   [member = x.second, query, to](scheduled_actor* self,
+                                                  const actor&) {
+                     return fetch_answer(self, member, query, to);
+                   });
       }
-  sim_.run_for(limit);
-  for (auto& [group, ids] : asked)
-    for (auto id : ids)
-      sim_.rules().compare_states(group, ids.front(), id);
-  // Throws if they differ.
-  sim_.run_for(std::chrono::milliseconds(1));
+  sim_.run_until([&] { return found.use_count() == 1; },
+                 settings{}.request_timeout);
+  return *found;
+}
+
+/// Returns why some members could not be compared; empty if all were.
+std::string sim_catalog::compare_once(const bytes& query,
+                                      std::set<group_id>& compared) {
+  std::string result;
+  for (auto& [group, members] : ask_members(query)) {
+    auto is_at_rest = true;
+    auto& [first_id, first] = *members.begin();
+    for (auto& [id, x] : members) {
+      if (x.code != errc::none)
+        return fmt::format("member {} of group {} does not answer: {} {}",
+                           id.value, group.value, to_string(x.code), x.text);
+      if (x.entry.index != first.entry.index)
+        is_at_rest = false;
+      else if (x.answer != first.answer)
+        sim_.rules().on_difference(group, query, first_id, first.answer, id,
+                                   x.answer);
+      else
+        sim_.rules().compare_states(group, first_id, id);
+    }
+    if (is_at_rest)
+      compared.insert(group);
+    else if (!compared.contains(group))
+      result = fmt::format(
+        "group {} does not rest, so its members cannot be compared",
+        group.value);
+  }
+  return result;
+}
+
+void sim_catalog::compare_members(const bytes& query) {
+  // These may fail, but must not change the state.
+  for (auto& x : sim_.cfg_.probe.queries)
+    ask_members(x);
+  // A timer may fire between two answers, and a member may be about to leave.
+  constexpr auto max_attempts = 100;
+  std::set<group_id> compared;
+  for (auto i = 1;; ++i) {
+    auto problem = compare_once(query, compared);
+    if (i == max_attempts && !problem.empty())
+      sim_.rules().complain(problem);
+    // Throws after a violation.
+    sim_.run_for(std::chrono::milliseconds(i));
+    if (problem.empty())
+      return;
+  }
 }
 
 /// Returns the first group that lacks a copy although the plan has no problem for it.

@@ -477,6 +477,11 @@ void sim_cluster::on_answered(server_id member, group_id group, index_t index,
   rules_.on_answered(group, member, index, answer);
 }
 
+void sim_cluster::on_outbox(server_id member, group_id group, index_t index,
+                            uint32_t checksum) {
+  rules_.on_outbox(group, member, index, checksum);
+}
+
 void sim_cluster::on_kept(server_id member, group_id group, index_t last) {
   rules_.on_kept(group, member, last);
 }
@@ -489,6 +494,11 @@ void sim_cluster::on_loaded(server_id member, group_id group) {
 void sim_cluster::on_fatal(server_id member, const failure& why) {
   tell(member_failed{member, why.text});
   members_.at(member).failed = true;
+  // A test may let a machine's own disk fail.
+  if (why.code == errc::machine_failed && cfg_.probe.compares_states
+      && !cfg_.make_machine_of)
+    rules_.complain("the state machine of member " + to_string(member)
+                    + " fails: " + why.text);
 }
 
 void sim_cluster::tell(run_event::content event) {

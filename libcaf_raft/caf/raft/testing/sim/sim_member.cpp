@@ -1,7 +1,9 @@
 #include "caf/raft/testing/sim_member.hpp"
 
 #include "caf/raft/assert.hpp"
+#include "caf/raft/detail/crc32c.hpp"
 #include "caf/raft/node/node_runtime.hpp"
+#include "caf/raft/outbox_port.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 #include "caf/raft/testing/sim/machine_clock.hpp"
 #include "caf/raft/testing/sim/sim_transport.hpp"
@@ -76,6 +78,11 @@ struct onlooker {
   void on_answered(index_t index, bytes_view answer) const {
     if (*owner != nullptr)
       (*owner)->on_answered(member, group, index, answer);
+  }
+
+  void on_outbox(index_t index, uint32_t checksum) const {
+    if (*owner != nullptr)
+      (*owner)->on_outbox(member, group, index, checksum);
   }
 
   void on_thrown(index_t index, const std::string& error) const {
@@ -153,6 +160,26 @@ private:
   bool& exists_;
 };
 
+struct watched_outbox : in_machine::outbox_port {
+  void send(const in_machine::group_address& to,
+            in_machine::outgoing_message x) override {
+    checksum = crc32c(crc32c(checksum, as_bytes(to_string(to))), x.command);
+    port->send(to, std::move(x));
+  }
+
+  size_t backlog(const in_machine::group_address& to) const override {
+    return port->backlog(to);
+  }
+
+  bool is_full(const in_machine::group_address& to) const override {
+    return port->is_full(to);
+  }
+
+  in_machine::outbox_port* port = nullptr;
+  /// Of the messages of the present entry.
+  uint32_t checksum = 0;
+};
+
 /// Wraps a state machine: observes it and gives it its own clock.
 class watched_machine : public state_machine, private in_machine::checkpoints {
 public:
@@ -210,6 +237,7 @@ public:
       machine_->upgrade_state(entry);
       return bytes{};
     });
+    onlooker_.on_outbox(entry.index, outbox_.checksum);
   }
 
   void enter_version(uint64_t version) override {
@@ -229,7 +257,8 @@ public:
   }
 
   void attach_outbox(in_machine::outbox_port& port) override {
-    machine_->attach_outbox(port);
+    outbox_.port = &port;
+    machine_->attach_outbox(outbox_);
   }
 
   command_test test_of_commands() const override {
@@ -309,6 +338,7 @@ private:
     if (onlooker_.may_throw)
       onlooker_.on_applied(entry, command);
     onlooker_.on_answered(entry.index, result);
+    onlooker_.on_outbox(entry.index, outbox_.checksum);
     return result;
   }
 
@@ -332,6 +362,7 @@ private:
 
   template <class F>
   bytes watch(F f) {
+    outbox_.checksum = 0;
     auto before = clock_.looks();
     machine_clock::scope shown{clock_};
     auto result = f();
@@ -341,6 +372,7 @@ private:
   }
 
   machine_clock clock_;
+  watched_outbox outbox_;
   std::unique_ptr<state_machine> machine_;
   onlooker onlooker_;
   bool shows_states_;

@@ -88,11 +88,12 @@ public:
   }
 
 private:
-  static cluster_settings settings_for(uint64_t seed) {
+  cluster_settings settings_for(uint64_t seed) const {
     cluster_settings result;
     result.members = 5;
     result.seed = seed;
-    result.probe.compares_states = true;
+    result.probe = plan_.probe;
+    result.text = plan_.text;
     return result;
   }
 
