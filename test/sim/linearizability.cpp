@@ -126,6 +126,13 @@ TEST_CASE(
 )") == verdict::violated);
 }
 
+TEST_CASE("a write without an answer may meet a later condition") {
+  CHECK(check(R"(
+1 10 - put a v1 = unknown
+2 20 30 put a v2 if 1 = ok 2
+)") == verdict::linearizable);
+}
+
 TEST_CASE("a failed write must not be seen") {
   CHECK(check(R"(
 1 10 20 put a v1 = failed

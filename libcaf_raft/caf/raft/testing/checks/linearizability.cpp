@@ -317,17 +317,22 @@ bool says_something(const operation& x) {
 
 /// Numbers the values. All values that were written without an answer and never
 /// read get the same number. Leaves out such writes if nobody can have noticed
-/// them: if the key has no removes and no mismatches.
+/// them: if the key has no removes, no mismatches, and no condition with a version that no
+/// answer has told.
 std::vector<step> prepare(const std::vector<const operation*>& ops) {
   std::map<std::string_view, uint32_t> values;
   std::set<std::string_view> read;
+  std::set<uint64_t> told{0};
+  for (auto* x : ops)
+    told.insert(x->version);
   auto only_values = true;
   for (auto* x : ops) {
     values.emplace(x->value, static_cast<uint32_t>(values.size() + 1));
     if (x->kind == op_kind::get && x->result == op_result::ok)
       read.insert(x->value);
     only_values = only_values && x->kind != op_kind::remove
-                  && x->result != op_result::mismatch;
+                  && x->result != op_result::mismatch
+                  && told.contains(x->expected.value_or(0));
   }
   std::vector<step> result;
   for (auto* x : ops) {
