@@ -109,6 +109,7 @@ public:
   void send(std::string_view first, std::string_view rest) override {
     if (!end)
       sent.emplace_back(first).append(rest);
+    is_full = is_full || fills_up;
   }
 
   bool has_room() const override {
@@ -148,6 +149,8 @@ public:
 
   // Set by tests.
   bool is_full = false;
+  /// Each message sets `is_full`.
+  bool fills_up = false;
   raft::errc failure = raft::errc::none;
   /// If set, it answers local queries, whatever `failure` is.
   direct_store* own_copy = nullptr;

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -135,10 +136,16 @@ class watch_stream final : public rpc {
 public:
   using rpc::rpc;
 
+  /// Watches take turns, since a busy one may fill all the room.
   void on_room() override {
+    std::vector<watcher*> held;
     for (auto id : std::exchange(held_, {}))
       if (auto i = watchers_.find(id); i != watchers_.end())
-        i->second.place->resume();
+        held.push_back(&i->second);
+    std::ranges::stable_sort(held, {}, &watcher::last_batch);
+    favoured_ = held.empty() ? std::nullopt : std::optional{held.front()->id};
+    for (auto* x : held)
+      x->place->resume();
   }
 
   /// Clients go on at another member, or at this one after its start.
@@ -156,7 +163,7 @@ private:
     }
 
     bool has_room() const override {
-      auto result = stream.start_.channel.has_room();
+      auto result = stream.favoured_ == id || stream.start_.channel.has_room();
       if (!result)
         stream.held_.push_back(id);
       return result;
@@ -197,6 +204,8 @@ private:
     version_t first{};
     /// After a break, a client that only looks at events and progress resumes after this.
     version_t told{};
+    /// What `batches_` was after its last events.
+    uint64_t last_batch = 0;
     bool wants_fragments = false;
     bool wants_progress = false;
     raft::timespan quiet_for{};
@@ -364,6 +373,9 @@ private:
   void send_events(watcher& to, event_batch events) {
     shown_ = std::max(shown_, events.back().revision);
     to.quiet_for = {};
+    to.last_batch = ++batches_;
+    if (favoured_ == to.id)
+      favoured_.reset();
     // Many clients resume after the revision in the header.
     auto head = response(to.id, to.place->reached());
     to.told = events.back().revision;
@@ -425,6 +437,9 @@ private:
   int64_t next_id_ = 0;
   /// The watches that wait for room.
   std::vector<int64_t> held_;
+  /// It has waited longest, and gets a batch even if the hub serves another watch first.
+  std::optional<int64_t> favoured_;
+  uint64_t batches_ = 0;
   std::deque<waiting_request> waiting_;
   share waiting_bytes_{start_.facts.watches->waiting_bytes};
   bool awaits_barrier_ = false;

@@ -154,6 +154,23 @@ TEST_CASE_FIXTURE(stream_fixture,
   CHECK(facts.watches->waiting_bytes == 0);
 }
 
+TEST_CASE_FIXTURE(stream_fixture, "a busy watch leaves room for the others") {
+  for (auto* key : {"YQ==", "Yg==", "Yw=="})
+    create(fmt::format(R"("key":"{}")", key));
+  heard();
+  stream->channel.fills_up = true;
+  for (auto i = 0; i < 5000; ++i)
+    put("a");
+  heard();
+  put("b");
+  put("c");
+  CHECK(heard().empty());
+  for (auto* next : {"#1 ", "#2 ", "#0 "}) {
+    make_room();
+    CHECK(heard().substr(0, 3) == next);
+  }
+}
+
 TEST_CASE_FIXTURE(stream_fixture, "a compacted watch is created and canceled") {
   put("a");
   run(compact_history{version_t{remove("a")}});
