@@ -541,8 +541,22 @@ TEST_CASE_FIXTURE(grpc_fixture,
   auto& other = client.unary("b");
   carry();
   REQUIRE(calls.at(1).events == grpc_events{"b", "<end>"});
-  CHECK(channel(1).has_room());
   channel(1).send("c");
+  CHECK(channel(1).has_room());
   carry();
   CHECK(other.received == grpc_framed("c"));
+}
+
+TEST_CASE_FIXTURE(grpc_fixture, "unread streams do not stop other calls") {
+  client.open();
+  carry();
+  channel().send(std::string(20 * cfg.max_unread_bytes, 'x'));
+  auto& other = client.unary("a");
+  carry();
+  REQUIRE(calls.at(1).events == grpc_events{"a", "<end>"});
+  channel(1).send("b");
+  CHECK_FALSE(channel(1).has_room());
+  carry();
+  CHECK(other.received == grpc_framed("b"));
+  CHECK(channel(1).has_room());
 }

@@ -10,7 +10,8 @@ namespace caf::raft::admin {
 
 namespace {
 
-/// How many full streams stop all others of their connection.
+/// With so many full streams, the others of their connection have one message under way at most.
+/// They must not stop: a client may wait for one call before it reads the next.
 constexpr size_t max_full_streams = 16;
 
 } // namespace
@@ -45,8 +46,9 @@ bool http2_stream::can_send() const {
   auto& cfg = session_.cfg_;
   auto unread = session_.unread_bytes();
   return output_.size() < cfg.max_unread_bytes
-         && unread - session_.stream_excess_
-              < max_full_streams * cfg.max_unread_bytes
+         && (output_.empty()
+             || unread - session_.stream_excess_
+                  < max_full_streams * cfg.max_unread_bytes)
          && (unread < guaranteed_bytes
              || session_.all_.unread_bytes <= cfg.max_held_bytes);
 }
