@@ -15,6 +15,10 @@ namespace caf::raft::admin {
 
 namespace {
 
+/// A client that was sent away may come back with the calls that it had not begun. Go's client
+/// fails them if they meet a second GOAWAY.
+constexpr auto time_for_repeated_calls = std::chrono::milliseconds(250);
+
 /// How much a client may send without waiting for us, in bytes.
 constexpr uint32_t stream_window = 1 << 20;
 constexpr int32_t connection_window = 16 << 20;
@@ -167,6 +171,8 @@ http2_session::http2_session(const http_settings& cfg, http_statistics& all,
   nghttp2_session_set_local_window_size(h2_.get(), NGHTTP2_FLAG_NONE, 0,
                                         connection_window);
   is_silent_ = is_catching_up(cfg);
+  if (all.is_stopping)
+    welcome_until_ = owner.now() + time_for_repeated_calls;
 }
 
 // -- from the client ----------------------------------------------------------
@@ -210,7 +216,8 @@ void http2_session::open(int32_t id, bool has_body) {
   ++own_.requests;
   idle_by_ = time_point::max();
   // Only with a call: a client that connects again at once is still served.
-  if (all_.is_stopping || (head_.is_grpc() && is_catching_up(cfg_)))
+  if ((all_.is_stopping && owner_.now() >= welcome_until_)
+      || (head_.is_grpc() && is_catching_up(cfg_)))
     send_away();
   if (!head_.is_grpc())
     return calls_.add<route_stream>(*this, id).open(head_, has_body, is_extra);

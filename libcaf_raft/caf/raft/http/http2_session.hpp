@@ -85,6 +85,7 @@ private:
   bool is_silent_ = false;
   /// The client was asked to begin no more calls here.
   bool is_sent_away_ = false;
+  time_point welcome_until_ = time_point::min();
 
   // Deadlines that do not apply are `max()`.
   /// For the next call.
