@@ -43,10 +43,16 @@ public:
   }
 
 private:
+  /// Clients may stop when no bytes remain, so each part waits for the next.
   void send(std::string_view bytes) override {
-    pb::SnapshotResponse response;
-    response.set_blob(bytes.data(), bytes.size());
-    replies_.reply(response);
+    part_.set_remaining_bytes(bytes.size());
+    if (!part_.blob().empty())
+      replies_.reply(part_);
+    part_.set_blob(bytes.data(), bytes.size());
+  }
+
+  void on_complete() override {
+    send("");
   }
 
   void fail(const raft::failure& reason) override {
@@ -58,6 +64,7 @@ private:
   }
 
   snapshot_replies replies_;
+  pb::SnapshotResponse part_;
   bool has_request_ = false;
 };
 

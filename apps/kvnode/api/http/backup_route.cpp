@@ -112,10 +112,10 @@ void backup_call::on_alarm() {
     return fail(*next.end);
   if (!next.bytes.empty())
     send(next.bytes);
-  if (next.end)
-    channel_.finish(grpc_code::ok, {});
-  else
-    channel_.set_alarm(backup_pause);
+  if (!next.end)
+    return channel_.set_alarm(backup_pause);
+  on_complete();
+  channel_.finish(grpc_code::ok, {});
 }
 
 void backup_call::on_stop() {

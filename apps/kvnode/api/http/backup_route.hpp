@@ -34,6 +34,11 @@ protected:
 
   virtual void send(std::string_view bytes) = 0;
 
+  /// All bytes are sent, and the call is about to end.
+  virtual void on_complete() {
+    // nop
+  }
+
   /// Ends the call so that the client notices.
   virtual void fail(const raft::failure& reason) = 0;
 
