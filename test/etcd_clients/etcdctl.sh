@@ -142,6 +142,12 @@ both_ways() {
 # etcdctl checks the size and the hash of the file.
 snapshot() {
   endpoints=${endpoints%%,*} prints '*Snapshot saved at*' snapshot save "$work/saved"
+  head -c 900000 /dev/urandom | curl --silent --fail -T - http://127.0.0.1:2379/kv/noise
+  curl --silent --fail -d '{}' http://127.0.0.1:2379/v3/maintenance/snapshot \
+    | jq -es 'map(.result) | length > 1 and all(.blob) and (.[:-1] | all(.remaining_bytes))
+              and (last.remaining_bytes | not)' >/dev/null \
+    || fail "the parts of a snapshot do not say whether more follows"
+  prints 1 del noise
 }
 
 # has_series PATTERN...

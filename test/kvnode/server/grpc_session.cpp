@@ -560,3 +560,23 @@ TEST_CASE_FIXTURE(grpc_fixture, "unread streams do not stop other calls") {
   CHECK(other.received == grpc_framed("b"));
   CHECK(channel(1).has_room());
 }
+
+TEST_CASE_FIXTURE(
+  grpc_fixture,
+  "a client that comes back during a shutdown may stay for a moment") {
+  all.is_stopping = true;
+  grpc_client again;
+  http2_session second{cfg, all, all.of(0), *this};
+  auto is_sent_away = [&] {
+    again.unary("a");
+    second.receive(again.take_output());
+    while (second.go_on()) {
+      again.feed(second.unsent());
+      second.sent(second.unsent().size());
+    }
+    return !again.goaways.empty();
+  };
+  CHECK_FALSE(is_sent_away());
+  time += 250ms;
+  CHECK(is_sent_away());
+}
