@@ -55,7 +55,7 @@ void invariants::on_outbox(group_id id, server_id member, index_t index,
                            uint32_t checksum) {
   auto& log = groups_[id].log;
   auto i = log.find(index);
-  if (i == log.end())
+  if (!probe_.compares_states || i == log.end())
     return;
   if (auto& known = i->second; !known.sent_by) {
     known.sent = checksum;
@@ -172,8 +172,8 @@ std::string invariants::reason_to_differ(group_id id, server_id x,
   if (members[x].asked_clock || members[y].asked_clock)
     result = clock_hint;
   else if (!make_machine_)
-    result
-      = ". They may depend on a random number, an address or a global variable";
+    result = ". They may depend on a random number, an address, a global "
+             "variable or the order of a hash table";
   auto has_loaded = members[x].loaded ? x : y;
   if (auto last = members[has_loaded].loaded)
     result += fmt::format(

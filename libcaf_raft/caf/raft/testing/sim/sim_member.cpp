@@ -164,6 +164,7 @@ struct watched_outbox : in_machine::outbox_port {
   void send(const in_machine::group_address& to,
             in_machine::outgoing_message x) override {
     checksum = crc32c(crc32c(checksum, as_bytes(to_string(to))), x.command);
+    checksum = crc32c(checksum, as_bytes(x.on_answer ? "ask" : "send"));
     port->send(to, std::move(x));
   }
 
