@@ -555,10 +555,11 @@ TEST_CASE_FIXTURE(grpc_fixture, "unread streams do not stop other calls") {
   carry();
   REQUIRE(calls.at(1).events == grpc_events{"a", "<end>"});
   channel(1).send("b");
-  CHECK_FALSE(channel(1).has_room());
   carry();
   CHECK(other.received == grpc_framed("b"));
-  CHECK(channel(1).has_room());
+  // Events must wait, or one connection could take the memory of all.
+  CHECK_FALSE(channel(1).has_room());
+  carry();
 }
 
 TEST_CASE_FIXTURE(

@@ -104,7 +104,8 @@ void call_site::audit(const std::shared_ptr<audit_entry>& entry) {
 }
 
 bool call_site::can_go_on() const {
-  return table_.unanswered_ < table_.cfg_.max_call_requests && can_send()
+  return table_.unanswered_ < table_.cfg_.max_call_requests
+         && (wants_room_ ? can_send() : can_answer())
          && (!call_ || call_->wants_message());
 }
 

@@ -86,6 +86,11 @@ protected:
   /// The client has little left to read.
   virtual bool can_send() const = 0;
 
+  /// There is room for the answer to a message. Holds whenever `can_send` does.
+  virtual bool can_answer() const {
+    return can_send();
+  }
+
   /// See `worker_part::host::may_wait`.
   virtual bool may_wait() const {
     return true;

@@ -10,8 +10,7 @@ namespace caf::raft::admin {
 
 namespace {
 
-/// With so many full streams, the others of their connection have one message under way at most.
-/// They must not stop: a client may wait for one call before it reads the next.
+/// How many full streams leave no room for the others of their connection.
 constexpr size_t max_full_streams = 16;
 
 } // namespace
@@ -42,15 +41,22 @@ bool http2_stream::count_input(size_t bytes) {
 
 // -- to the client ------------------------------------------------------------
 
+bool http2_stream::has_memory() const {
+  return session_.unread_bytes() < guaranteed_bytes
+         || session_.all_.unread_bytes <= session_.cfg_.max_held_bytes;
+}
+
 bool http2_stream::can_send() const {
-  auto& cfg = session_.cfg_;
-  auto unread = session_.unread_bytes();
-  return output_.size() < cfg.max_unread_bytes
-         && (output_.empty()
-             || unread - session_.stream_excess_
-                  < max_full_streams * cfg.max_unread_bytes)
-         && (unread < guaranteed_bytes
-             || session_.all_.unread_bytes <= cfg.max_held_bytes);
+  auto full = session_.cfg_.max_unread_bytes;
+  return output_.size() < full
+         && session_.unread_bytes() - session_.stream_excess_
+              < max_full_streams * full
+         && has_memory();
+}
+
+/// A client may wait for this answer before it reads its full streams.
+bool http2_stream::can_answer() const {
+  return output_.empty() ? has_memory() : can_send();
 }
 
 nghttp2_nv http2_stream::field_of(std::string_view name, std::string_view value,

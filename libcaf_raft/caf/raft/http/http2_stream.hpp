@@ -53,6 +53,7 @@ protected:
   virtual bool send_trailers() = 0;
 
   bool can_send() const final;
+  bool can_answer() const final;
 
   /// Sets the memory that the input of this stream takes.
   /// @returns False if that has grown, and other input takes too much.
@@ -93,6 +94,8 @@ protected:
   bool may_linger_ = false;
 
 private:
+  bool has_memory() const;
+
   /// The end of the body, which is not in `output_` yet.
   struct unwritten_rest {
     piece_writer next{};
