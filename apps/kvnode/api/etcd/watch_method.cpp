@@ -12,7 +12,6 @@
 #include <algorithm>
 #include <deque>
 #include <map>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -138,12 +137,15 @@ public:
 
   /// Watches take turns, since a busy one may fill all the room.
   void on_room() override {
+    if (owes_progress_)
+      send_due_progress();
     std::vector<watcher*> held;
     for (auto id : std::exchange(held_, {}))
       if (auto i = watchers_.find(id); i != watchers_.end())
         held.push_back(&i->second);
     std::ranges::stable_sort(held, {}, &watcher::last_batch);
-    favoured_ = held.empty() ? std::nullopt : std::optional{held.front()->id};
+    if (!held.empty())
+      held.front()->is_favoured = true;
     for (auto* x : held)
       x->place->resume();
   }
@@ -163,7 +165,7 @@ private:
     }
 
     bool has_room() const override {
-      auto result = stream.favoured_ == id || stream.start_.channel.has_room();
+      auto result = is_favoured || stream.start_.channel.has_room();
       if (!result)
         stream.held_.push_back(id);
       return result;
@@ -204,8 +206,10 @@ private:
     version_t first{};
     /// After a break, a client that only looks at events and progress resumes after this.
     version_t told{};
-    /// What `batches_` was after its last events.
+    /// What `batches_` was after its last events, or at its start.
     uint64_t last_batch = 0;
+    /// It has waited longest, and gets a batch even if the hub serves another watch first.
+    bool is_favoured = false;
     bool wants_fragments = false;
     bool wants_progress = false;
     raft::timespan quiet_for{};
@@ -339,6 +343,7 @@ private:
                           ? static_cast<uint64_t>(x.start_revision())
                           : present.newest.value + 1;
     added.told = added.first - 1;
+    added.last_batch = batches_;
     added.key = topic.key;
     added.end = topic.end;
     added.wants_fragments = x.fragment();
@@ -374,8 +379,7 @@ private:
     shown_ = std::max(shown_, events.back().revision);
     to.quiet_for = {};
     to.last_batch = ++batches_;
-    if (favoured_ == to.id)
-      favoured_.reset();
+    to.is_favoured = false;
     // Many clients resume after the revision in the header.
     auto head = response(to.id, to.place->reached());
     to.told = events.back().revision;
@@ -419,17 +423,26 @@ private:
     if (end_for_login())
       return;
     serve_requests(0);
+    for (auto& [id, x] : watchers_)
+      x.quiet_for += tick;
+    send_due_progress();
+  }
+
+  void send_due_progress() {
+    owes_progress_ = false;
     auto present = hub().present();
     auto half = (present.newest.value - present.compacted.value) / 2;
     for (auto& [id, x] : watchers_) {
-      x.quiet_for += tick;
       // Otherwise a quiet watch would soon resume before the history.
       auto is_due = x.wants_progress
                     || (present.compacted && x.told < present.compacted + half
                         && x.told < x.progress());
-      if (is_due && x.quiet_for >= start_.facts.progress_interval
-          && start_.channel.has_room())
-        send_progress(x);
+      if (!is_due || x.quiet_for < start_.facts.progress_interval)
+        continue;
+      owes_progress_ = !start_.channel.has_room();
+      if (owes_progress_)
+        return;
+      send_progress(x);
     }
   }
 
@@ -437,8 +450,8 @@ private:
   int64_t next_id_ = 0;
   /// The watches that wait for room.
   std::vector<int64_t> held_;
-  /// It has waited longest, and gets a batch even if the hub serves another watch first.
-  std::optional<int64_t> favoured_;
+  /// Some progress was due while there was no room.
+  bool owes_progress_ = false;
   uint64_t batches_ = 0;
   std::deque<waiting_request> waiting_;
   share waiting_bytes_{start_.facts.watches->waiting_bytes};

@@ -169,6 +169,12 @@ TEST_CASE_FIXTURE(stream_fixture, "a busy watch leaves room for the others") {
     make_room();
     CHECK(heard().substr(0, 3) == next);
   }
+  // A new watch does not go first.
+  create(R"("key":"Yw==","start_revision":3)");
+  put("b");
+  heard();
+  make_room();
+  CHECK(heard().substr(0, 3) == "#1 ");
 }
 
 TEST_CASE_FIXTURE(stream_fixture, "a compacted watch is created and canceled") {
@@ -206,6 +212,12 @@ TEST_CASE_FIXTURE(stream_fixture, "a quiet watch is told its progress, unless "
   stream->served->on_alarm();
   CHECK(heard() == "");
   stream->served->on_alarm();
+  CHECK(heard() == "#0 @3;");
+  stream->channel.is_full = true;
+  stream->served->on_alarm();
+  stream->served->on_alarm();
+  CHECK(heard() == "");
+  make_room();
   CHECK(heard() == "#0 @3;");
 }
 
