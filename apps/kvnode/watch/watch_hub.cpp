@@ -356,6 +356,7 @@ void watch_hub::set_batch_aside(const feed& x) {
 void watch_hub::serve(watch& x) {
   cost_ += cost_of_lookup;
   auto& from = x.feed_;
+  auto fetched = std::move(x.fetch_);
   auto first = skip_quiet(from, x.next_);
   auto oldest = x.too_old_for_;
   if (first >= head_ && oldest == version_t{})
@@ -374,12 +375,12 @@ void watch_hub::serve(watch& x) {
                     && first < batch_.next && batch_.bytes.size() <= size.most;
   if (oldest == version_t{} && !is_encoded && from.fetch
       && from.fetched_for == first && !from.fetch->is_finished())
-    return await_values(x);
+    return await_values(x, first);
   if (oldest == version_t{} && !is_encoded)
     oldest = encode_from(from, first, size);
   if (oldest == version_t{} && batch_.next == first) {
     if (batch_.lacks_values)
-      return await_values(x);
+      return await_values(x, first);
     if (!has_memory)
       return postpone(x);
     x.next_ = first;
@@ -432,7 +433,9 @@ void watch_hub::postpone(watch& x) {
     x.postponed_at_ = postponed_.insert(postponed_.end(), &x);
 }
 
-void watch_hub::await_values(watch& x) {
+void watch_hub::await_values(watch& x, version_t first) {
+  if (x.feed_.fetched_for == first)
+    x.fetch_ = x.feed_.fetch;
   // Without a fetch, it waits for a repair.
   auto until = now_
                + (x.feed_.fetch ? raft::timespan{pause_for_disk}

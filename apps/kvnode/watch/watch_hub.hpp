@@ -203,7 +203,7 @@ private:
   void rest(watch& x);
   void end_rests();
   void postpone(watch& x);
-  void await_values(watch& x);
+  void await_values(watch& x, version_t first);
   void resume_postponed();
   version_t encode_from(feed& x, version_t first, batch_size size);
   void fetch_lacking(feed& x, value_reader& reader, version_t lacking,
@@ -287,6 +287,8 @@ private:
   /// Not zero if the watch began before this, the oldest revision at that time.
   version_t too_old_for_{};
   uint64_t connection_ = 0;
+  /// Keeps the values that it waits for until its turn. Its feed may fetch others before that.
+  value_fetch_ptr fetch_;
   bool has_ended_ = false;
   bool is_reporting_ = false;
   /// Its place in `watch_hub::postponed_`.
