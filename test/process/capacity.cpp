@@ -92,6 +92,8 @@ TEST_CASE("the smallest limit holds at all members, and they all say so") {
   CHECK(contains(refused.body, R"("no_space")"));
   CHECK(contains(client.get("/explain").body, R"("store_full")"));
   CHECK(contains(client.post("/v3/maintenance/alarm").body, "NOSPACE"));
+  CHECK(client.post("/v3/maintenance/alarm", R"({"action":"DEACTIVATE"})")
+          .body.ends_with("}}"));
   auto metrics = client.get("/metrics").body;
   CHECK(contains(metrics, "\nkvnode_store_full 1\n"));
   CHECK(contains(metrics, "\nkvnode_store_keys 10\n"));
@@ -99,7 +101,7 @@ TEST_CASE("the smallest limit holds at all members, and they all say so") {
   await("a line in the log",
         [&] { return contains(servers.log_of(2), "The store is full"); });
   CHECK(client.remove("/kv/0").status == 204);
-  CHECK(client.post("/v3/maintenance/alarm").body == "{}");
+  CHECK(client.post("/v3/maintenance/alarm").body.ends_with("}}"));
   CHECK(client.put("/kv/more", value).status == 204);
   // A store above its limit starts.
   REQUIRE(client.post("/snapshot").status == 200);

@@ -237,6 +237,10 @@ void serve_promote_member(rpc& call, pb::MemberRequest& x) {
 void serve_status(rpc& call, pb::Empty&) {
   describe_member(call, [&call](const raft::status& status,
                                 const store_result& store) {
+    // Until then, its id may be that of another member.
+    if (!status.cluster)
+      return call.fail(
+        {grpc_code::unavailable, "this member is in no cluster yet"});
     pb::StatusResponse response;
     call.fill(*response.mutable_header(), store.revision);
     response.set_version(std::string{etcd_version});
@@ -255,9 +259,14 @@ void serve_status(rpc& call, pb::Empty&) {
     response.set_raftindex(status.commit_index.value);
     response.set_raftterm(status.term.value);
     response.set_raftappliedindex(status.applied_index.value);
-    response.set_islearner(status.role == raft::role_name::learner);
+    response.set_islearner(
+      status.role == raft::role_name::learner
+      || (status.members.value
+          && is_learner(*status.members.value, status.id)));
     if (!status.leader)
       response.add_errors(error_of(raft::errc::no_leader).text);
+    else if (!status.waiting_for.empty())
+      response.add_errors(on_one_line(status.waiting_for));
     if (!status.trouble.empty())
       response.add_errors(on_one_line(status.trouble));
     else if (auto x = ailment_of(status, facts.reporters);
@@ -270,13 +279,16 @@ void serve_status(rpc& call, pb::Empty&) {
   });
 }
 
-/// An alarm ends with its cause, so DEACTIVATE only lists it.
+/// An alarm ends with its cause, so DEACTIVATE answers that it has ended none.
 void serve_alarms(rpc& call, pb::AlarmRequest& x) {
   if (x.action() == pb::AlarmRequest::ACTIVATE)
     return call.fail({grpc_code::unimplemented,
                       "kvnode raises and ends its alarms by itself"});
   const auto& facts = call.start().facts;
   pb::AlarmResponse response;
+  call.fill(*response.mutable_header(), {});
+  if (x.action() == pb::AlarmRequest::DEACTIVATE)
+    return call.reply(response);
   for (auto type : alarms_of(facts)) {
     if (x.alarm() != pb::AlarmMember::NONE && x.alarm() != type)
       continue;

@@ -54,7 +54,6 @@ TEST_CASE_FIXTURE(api_fixture, "the gateway answers about keys as etcd does") {
     {"kv/compaction", R"({"revision":3})", "200 {@6}"},
     {"kv/range", R"({"key":"YQ==","revision":2})", "400 !11 mvcc: required revision has been compacted"},
     {"kv/range", R"({"key":"YQ==","revision":99})", "400 !11 mvcc: required revision is a future revision"},
-    {"maintenance/alarm", R"({"action":"GET"})", "200 {}"},
     {"auth/authenticate", R"({"name":"a"})", "412 !9 authentication is not enabled"},
     {"nothing", "{}", "404 Not Found\n"},
   });
@@ -254,6 +253,7 @@ TEST_CASE_FIXTURE(api_fixture, "members and status need no leader") {
                      R"("peerURLs":["http://a:2"],"clientURLs":["http://a:1",)"
                      R"("http://b:1"]},{"ID":"3","peerURLs":["http://c:2"],)"
                      R"("isLearner":true}]})"));
+  status.cluster.value = 1;
   CHECK(post("maintenance/status", "").find(R"(["etcdserver: no leader"])")
         != std::string::npos);
   CHECK(post("cluster/member/list", R"({"linearizable":true})")
@@ -359,6 +359,9 @@ TEST_CASE_FIXTURE(api_fixture, "foreign pages cannot use the gateway") {
 }
 
 TEST_CASE_FIXTURE(api_fixture, "answers have the fields of etcd 3.6") {
+  auto alarms = post("maintenance/alarm", R"({"action":"GET"})");
+  CHECK((alarms.starts_with(R"(200 {"header":)") && alarms.ends_with("}}")));
+  status.cluster.value = 1;
   CHECK(post("maintenance/status", "")
           .ends_with(R"("storageVersion":"3.6.0","downgradeInfo":{}})"));
   post("kv/put", R"({"key":"YQ=="})");
@@ -367,6 +370,20 @@ TEST_CASE_FIXTURE(api_fixture, "answers have the fields of etcd 3.6") {
           .ends_with(R"("hash_revision":"1"})"));
   CHECK(post("maintenance/alarm", R"({"action":"ACTIVATE","alarm":"NOSPACE"})")
           .starts_with("501 "));
+}
+
+TEST_CASE_FIXTURE(api_fixture, "a newcomer does not pass for a voter") {
+  CHECK(post("maintenance/status", "").starts_with("503 "));
+  status.cluster.value = 1;
+  status.id.value = 3;
+  status.leader.value = 2;
+  status.waiting_for = "the state";
+  status.members.value = std::make_shared<raft::configuration>(
+    raft::configuration{{{raft::server_id{1}, "a:2", {}}},
+                        {raft::server_id{1}}});
+  auto told = post("maintenance/status", "");
+  CHECK(told.find(R"("errors":["the state"])") != told.npos);
+  CHECK(told.find(R"("isLearner":true)") != told.npos);
 }
 
 TEST_CASE_FIXTURE(api_fixture, "an open call ends with its token") {
