@@ -1,5 +1,8 @@
 #include "kvnode/watch/watch_hub.hpp"
 
+#include "kvnode/support/memory_values.hpp"
+#include "kvnode/support/store_fixture.hpp"
+
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
@@ -81,6 +84,8 @@ void encode_name(std::string& to, const key_change& x, const watch_topic&) {
 
 struct recorder final : watch_sink {
   bool has_room() const override {
+    if (before_serving)
+      before_serving();
     return !is_full;
   }
 
@@ -110,6 +115,7 @@ struct recorder final : watch_sink {
   size_t messages = 0;
   version_t last;
   version_t oldest;
+  std::function<void()> before_serving;
   std::function<void()> after_events;
   std::unique_ptr<watch> place;
 };
@@ -516,4 +522,41 @@ TEST_CASE("the hub counts open watches, their lag and their cancellations") {
   }
   CHECK(hub.turn(next) == raft::time_point::max());
   CHECK(counts->behind + counts->lag == 0);
+}
+
+TEST_CASE("each read of the disk brings a watch further") {
+  testing::memory_values files;
+  testing::task_queues tasks;
+  value_settings cfg{.runner = std::bind_front(&testing::task_queues::post,
+                                               &tasks),
+                     .recent_bytes = 2048,
+                     .block_bytes = 512};
+  testing::store_fixture kv{true,
+                            std::make_shared<value_folder>(files.mount(), cfg)};
+  kv.store.enter_version(4);
+  auto first = kv.last + 1;
+  for (auto i = 0; i < 60; ++i)
+    kv.put("a", std::string(1000, 'v'));
+  tasks.run_all();
+  files.percent_cached = 0;
+  watch_hub hub{kv.shared, [] {}};
+  std::deque<recorder> sinks(10);
+  for (size_t i = 0; i < sinks.size(); ++i)
+    sinks[i].place
+      = hub.add({.key = "a", .encode = encode_name, .batch_bytes = 1},
+                first + 3 * i, sinks[i]);
+  size_t reads = 0;
+  // So a read ends before the next watch has its turn.
+  for (auto& x : sinks)
+    x.before_serving = [&] { reads += tasks.run_one(disk_lane::read) ? 1 : 0; };
+  for (auto i = 0; i < 200; ++i)
+    hub.turn(raft::time_point{i * 1s});
+  tasks.stop();
+  size_t messages = 0;
+  for (auto& x : sinks) {
+    CHECK(x.last == kv.last);
+    messages += x.messages;
+  }
+  CHECK(reads > 0);
+  CHECK(reads <= messages);
 }
