@@ -229,6 +229,14 @@ TEST_CASE("the header shows whether the client meant to send a body") {
   CHECK(announced("Content-Length: 1\r\n", "a"));
 }
 
+TEST_CASE("the shortest bodies in chunks may arrive in any pieces") {
+  auto head
+    = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"s;
+  auto text = head + "0\r\n\r\n" + head + "1\r\n0\r\n0\r\n\r\n";
+  for (size_t piece = 1; piece <= text.size(); ++piece)
+    CHECK(parse(text, piece) == result{{"PUT / []", "PUT / [0]"}, 0, false});
+}
+
 TEST_CASE("fields in a trailer are ignored") {
   auto text = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
               "1\r\na\r\n0\r\nIf-Match: \"1\"\r\nIf-None-Match: *\r\n"

@@ -357,6 +357,11 @@ struct http_parser::impl {
   /// what stands between two contents.
   state_t put_chunks(std::string_view& from) {
     while (!reader->is_done() && !from.empty()) {
+      // Without NDEBUG, Beast 1.74 aborts if it twice gets only a part of an empty body.
+      if (constexpr size_t shortest_body = 5; from.size() < shortest_body
+                                              && from.starts_with('0')
+                                              && message().body().empty())
+        break;
       auto room = bounds.max_header - extras_size + chunk_overhead;
       auto text = from.substr(0, room);
       auto body_size = message().body().size();
