@@ -19,7 +19,7 @@ class stored_version {
 public:
   static constexpr version_t max_revision{INT64_MAX};
 
-  /// The memory of a version that is no delete and has no lease.
+  /// The memory of a version that is not a delete and has no lease.
   static constexpr size_t usual_size = 48;
 
   /// @param x Its `key` is ignored; zero `writes` make the mark of a delete.

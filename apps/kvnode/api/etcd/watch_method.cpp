@@ -206,7 +206,7 @@ private:
     version_t first{};
     /// After a break, a client that only looks at events and progress resumes after this.
     version_t told{};
-    /// What `batches_` was after its last events, or at its start.
+    /// The watch with the lowest number has waited longest.
     uint64_t last_batch = 0;
     /// It has waited longest, and gets a batch even if the hub serves another watch first.
     bool is_favoured = false;
