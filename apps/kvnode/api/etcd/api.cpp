@@ -223,7 +223,11 @@ checked_token check_caller(const server_facts& facts, const method& wanted,
   auto is_ahead = !facts.needs_token() && !is_for_probes(wanted)
                   && parse_session_token(token)
                   && facts.find_user(token, {}).is_too_early;
-  if (allowed.is_too_early || is_ahead || (may_change && is_unknown)
+  // See `rpc::ask_as`.
+  auto shows_health = wanted.json_path == "kv/range" && result.refusal
+                      && result.refusal->code == grpc_code::permission_denied;
+  if (allowed.is_too_early || is_ahead || shows_health
+      || (may_change && is_unknown)
       || (may_change
           && (wanted.shape == of_cluster || wanted.shape == of_users)))
     result.again = [&facts, &wanted, is_json, token = std::string{token},

@@ -281,10 +281,39 @@ TEST_CASE_FIXTURE(users_fixture,
     renew_channel();
     running = methods({.path = path, .certified_name = "probe"}, *channel);
     deliver(pb::Empty{});
+    channel->settle();
     return channel->end;
   };
   CHECK(code_of("/etcdserverpb.KV/Range") == grpc_code::permission_denied);
   CHECK(code_of("/etcdserverpb.Maintenance/Alarm") == grpc_code::ok);
+}
+
+// `etcdctl endpoint health` reads the key `health`, and counts a refusal as a success.
+TEST_CASE_FIXTURE(users_fixture,
+                  "only a member with a majority denies a read") {
+  facts->logins.by_certificate = true;
+  require_tokens({{"few", token_role::read, "a"}, {"none", token_role::none}});
+  pb::RangeRequest probe;
+  probe.set_key("health");
+  const grpc_head clients[] = {{.token = token},
+                               {.token = "few"},
+                               {.token = "none"},
+                               {.certified_name = "ann"},
+                               {.certified_name = "probe"}};
+  for (auto head : clients) {
+    CAPTURE(head.token.value_or(head.certified_name));
+    head.path = "/etcdserverpb.KV/Range";
+    auto code_with = [&](raft::errc of_group) {
+      failure = of_group;
+      renew_channel();
+      running = methods(head, *channel);
+      deliver(probe);
+      channel->settle();
+      return channel->end;
+    };
+    CHECK(code_with(raft::errc::none) == grpc_code::permission_denied);
+    CHECK(code_with(raft::errc::no_leader) == grpc_code::unavailable);
+  }
 }
 
 TEST_CASE_FIXTURE(users_fixture, "a watch outlasts the switch of users") {
