@@ -555,9 +555,13 @@ TEST_CASE_FIXTURE(grpc_fixture, "unread streams do not stop other calls") {
   carry();
   REQUIRE(calls.at(1).events == grpc_events{"a", "<end>"});
   channel(1).send("b");
+  CHECK_FALSE(channel(1).has_room());
   carry();
   CHECK(other.received == grpc_framed("b"));
+  // An answer in parts goes on, with one part at a time.
+  CHECK(channel(1).has_room());
   // Events must wait, or one connection could take the memory of all.
+  channel(1).announce_events();
   CHECK_FALSE(channel(1).has_room());
   carry();
 }

@@ -348,6 +348,7 @@ private:
     }
     if (!start_.is_stream)
       return;
+    start_.channel.announce_events();
     watch_topic topic{.key = prefix_, .end = end_};
     if (has_leader_)
       topic = {.key = std::string{leaders.front().key}};

@@ -133,7 +133,9 @@ watch_topic topic_of(const pb::WatchCreateRequest& x, bool is_json) {
 
 class watch_stream final : public rpc {
 public:
-  using rpc::rpc;
+  explicit watch_stream(rpc_start start) : rpc(std::move(start)) {
+    start_.channel.announce_events();
+  }
 
   /// Watches take turns, since a busy one may fill all the room.
   void on_room() override {

@@ -82,7 +82,7 @@ public:
       topic_(std::move(topic)),
       first_(first),
       permit_(std::move(permit)) {
-    // nop
+    channel.announce_events();
   }
 
   void on_message(std::string_view) override {

@@ -83,6 +83,13 @@ public:
   /// `call::on_room`; it gets no messages meanwhile.
   virtual bool has_room() const = 0;
 
+  /// Says that the stream has events, and no end of its own. It then has no room while
+  /// the other streams of its connection have much left to read. An answer in parts goes
+  /// on, since the client may wait for its end before it reads the others.
+  void announce_events() {
+    has_events_ = true;
+  }
+
   /// Ends a stream or a call of gRPC after what was sent. A route drops the status.
   virtual void finish(grpc_code code, std::string_view text) = 0;
 
@@ -162,8 +169,13 @@ public:
 protected:
   ~call_channel() = default;
 
+  bool has_events() const {
+    return has_events_;
+  }
+
 private:
   undo_function next_undo_;
+  bool has_events_ = false;
 };
 
 /// Serves a call that needs more events than the replies to its requests. It may use its channel from its first event on; when it is

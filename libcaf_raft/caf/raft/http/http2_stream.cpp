@@ -41,22 +41,22 @@ bool http2_stream::count_input(size_t bytes) {
 
 // -- to the client ------------------------------------------------------------
 
-bool http2_stream::has_memory() const {
-  return session_.unread_bytes() < guaranteed_bytes
-         || session_.all_.unread_bytes <= session_.cfg_.max_held_bytes;
+bool http2_stream::is_connection_full() const {
+  return session_.unread_bytes() - session_.stream_excess_
+         >= max_full_streams * session_.cfg_.max_unread_bytes;
 }
 
 bool http2_stream::can_send() const {
-  auto full = session_.cfg_.max_unread_bytes;
-  return output_.size() < full
-         && session_.unread_bytes() - session_.stream_excess_
-              < max_full_streams * full
-         && has_memory();
+  return can_answer() && !(has_events() && is_connection_full());
 }
 
-/// A client may wait for this answer before it reads its full streams.
+/// One message may pass the full streams: a client may wait for it before it reads them.
 bool http2_stream::can_answer() const {
-  return output_.empty() ? has_memory() : can_send();
+  auto has_memory = session_.unread_bytes() < guaranteed_bytes
+                    || session_.all_.unread_bytes
+                         <= session_.cfg_.max_held_bytes;
+  return has_memory && output_.size() < session_.cfg_.max_unread_bytes
+         && (output_.empty() || !is_connection_full());
 }
 
 nghttp2_nv http2_stream::field_of(std::string_view name, std::string_view value,

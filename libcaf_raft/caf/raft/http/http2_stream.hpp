@@ -94,7 +94,7 @@ protected:
   bool may_linger_ = false;
 
 private:
-  bool has_memory() const;
+  bool is_connection_full() const;
 
   /// The end of the body, which is not in `output_` yet.
   struct unwritten_rest {
