@@ -357,6 +357,7 @@ void watch_hub::serve(watch& x) {
   cost_ += cost_of_lookup;
   auto& from = x.feed_;
   auto fetched = std::move(x.fetch_);
+  x.awaits_values_ = false;
   auto first = skip_quiet(from, x.next_);
   auto oldest = x.too_old_for_;
   if (first >= head_ && oldest == version_t{})
@@ -441,14 +442,18 @@ void watch_hub::await_values(watch& x, version_t first) {
                + (x.feed_.fetch ? raft::timespan{pause_for_disk}
                                 : pause_without_memory);
   retry_at_ = postponed_.empty() ? until : std::min(retry_at_, until);
+  x.awaits_values_ = true;
   postpone(x);
 }
 
 void watch_hub::resume_postponed() {
-  if (limits_.has_memory && !limits_.has_memory())
-    return;
-  for (auto* x : std::exchange(postponed_, {})) {
-    x->postponed_at_.reset();
+  auto has_memory = !limits_.has_memory || limits_.has_memory();
+  for (auto i = postponed_.begin(); i != postponed_.end();) {
+    auto* x = *i++;
+    // Its events may be small.
+    if (!has_memory && !x->awaits_values_)
+      continue;
+    postponed_.erase(*std::exchange(x->postponed_at_, std::nullopt));
     if (x->list_ == &x->feed_.held && !x->has_ended_)
       make_due(*x);
   }

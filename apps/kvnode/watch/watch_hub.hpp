@@ -289,6 +289,8 @@ private:
   uint64_t connection_ = 0;
   /// Keeps the values that it waits for until its turn. Its feed may fetch others before that.
   value_fetch_ptr fetch_;
+  /// It is postponed for the disk or a repair, and not for memory.
+  bool awaits_values_ = false;
   bool has_ended_ = false;
   bool is_reporting_ = false;
   /// Its place in `watch_hub::postponed_`.

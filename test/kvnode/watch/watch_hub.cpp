@@ -524,7 +524,19 @@ TEST_CASE("the hub counts open watches, their lag and their cancellations") {
   CHECK(counts->behind + counts->lag == 0);
 }
 
-TEST_CASE("each read of the disk brings a watch further") {
+namespace {
+
+/// The key `a` has 60 values, of which only the last few are in a cache.
+struct uncached_fixture {
+  uncached_fixture() {
+    kv.store.enter_version(4);
+    first = kv.last + 1;
+    for (auto i = 0; i < 60; ++i)
+      kv.put("a", std::string(1000, 'v'));
+    tasks.run_all();
+    files.percent_cached = 0;
+  }
+
   testing::memory_values files;
   testing::task_queues tasks;
   value_settings cfg{.runner = std::bind_front(&testing::task_queues::post,
@@ -533,12 +545,26 @@ TEST_CASE("each read of the disk brings a watch further") {
                      .block_bytes = 512};
   testing::store_fixture kv{true,
                             std::make_shared<value_folder>(files.mount(), cfg)};
-  kv.store.enter_version(4);
-  auto first = kv.last + 1;
-  for (auto i = 0; i < 60; ++i)
-    kv.put("a", std::string(1000, 'v'));
-  tasks.run_all();
-  files.percent_cached = 0;
+  version_t first;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(uncached_fixture,
+                  "small events from the disk do not wait for memory") {
+  watch_hub hub{kv.shared, [] {}, {.has_memory = [] { return false; }}};
+  recorder sink;
+  sink.place = hub.add({.key = "a", .encode = encode_name}, first, sink);
+  for (auto i = 0; i < 200; ++i) {
+    hub.turn(raft::time_point{i * 1s});
+    tasks.run_all();
+  }
+  tasks.stop();
+  CHECK(sink.last == kv.last);
+}
+
+TEST_CASE_FIXTURE(uncached_fixture,
+                  "each read of the disk brings a watch further") {
   watch_hub hub{kv.shared, [] {}};
   std::deque<recorder> sinks(10);
   for (size_t i = 0; i < sinks.size(); ++i)
