@@ -61,6 +61,10 @@ TEST_CASE("a change leads to these members or is refused") {
      {kind::add, {{server_id{}, "host2:9021"}}},
      "1 2 3 4~ -9"},
     {"a learner is added as a voter", {kind::add, {named(4)}}, "1 2 3 4? -9"},
+    {"a voter is added as a learner",
+     {kind::add, {named(3, false)}},
+     "rejected"},
+    {"a learner is added again", {kind::add, {named(4, false)}}, "1 2 3 4~ -9"},
     {"a removed id cannot be added again", {kind::add, {named(9)}}, "rejected"},
     {"an existing id with another address",
      {kind::add, {{server_id{2}, "new:1"}}},
@@ -311,4 +315,14 @@ TEST_CASE(
     CHECK(text_of(next) == "1 2? 3!");
     CHECK(text_of(promoted(next, all_ready)) == "1 2");
   }
+}
+
+TEST_CASE("a future voter is not added again as a learner, but demoted") {
+  auto added = target_of(before(), {change_kind::add, {named(5)}}).value();
+  auto again = target_of(added, {change_kind::add, {named(5, false)}});
+  REQUIRE_FALSE(again);
+  CHECK(again.error().text
+        == "member 5 was added as a voter: demote it instead");
+  CHECK(text_of(target_of(added, {change_kind::demote, {named(5)}}).value())
+        == "1 2 3 4~ 5~ -9");
 }

@@ -120,6 +120,17 @@ result_of<done> put(configuration& conf, wanted_member x) {
   return done{};
 }
 
+/// Never takes a vote away: a request that was repeated may be older than a promotion.
+result_of<done> add(configuration& conf, const wanted_member& x) {
+  if (auto ok = put(conf, x); !ok || x.voter)
+    return ok;
+  auto id = id_of(conf, x);
+  if (is_voter(conf, id) || find_member(conf, id)->promote)
+    return rejected("member {} was added as a voter: demote it instead",
+                    id.value);
+  return done{};
+}
+
 void make_learner(configuration& conf, member& x) {
   std::erase(conf.voters, x.id);
   x.promote = false;
@@ -197,7 +208,7 @@ result_of<done> apply(configuration& conf, const change& request) {
   if (xs.size() != 1)
     return invalid("expected one member, got {}", xs.size());
   return request.kind == change_kind::add
-           ? put(conf, xs.front())
+           ? add(conf, xs.front())
            : alter(conf, request.kind, xs.front());
 }
 

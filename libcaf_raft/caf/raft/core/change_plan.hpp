@@ -24,7 +24,8 @@ result_of<done> check_request(const change& request);
 /// do.
 /// @returns `invalid_argument` if the request is malformed; `rejected` if it
 ///          cannot be fulfilled: an unknown member, an id that was removed, an
-///          address that another member has, or no voter left.
+///          address that another member has, a voter that is added as a
+///          learner, or no voter left.
 /// @pre `from` is valid and not joint.
 result_of<configuration> target_of(const configuration& from,
                                    const change& request);
