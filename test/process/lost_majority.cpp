@@ -66,6 +66,14 @@ void await_voters(const cluster& servers, size_t at, size_t count) {
   await("all members to vote", has_them, seconds(60));
 }
 
+/// Lets a stopped member move its files to a folder `damaged-N`.
+void set_files_aside(cluster& servers, size_t id) {
+  std::ofstream{servers.data_dir(id) + "/DAMAGED"} << "a reason";
+  servers.start(id);
+  await("the start", [&] { return servers.status(id).has_value(); });
+  servers.kill(id);
+}
+
 } // namespace
 
 TEST_CASE("two of five members serve again by the printed commands, and the "
@@ -170,12 +178,8 @@ TEST_CASE("members that have all set their files aside recover from them") {
   servers.await_equal();
   servers.kill_all();
   auto aside = [&](size_t id) { return servers.data_dir(id) + "/damaged-1"; };
-  for (size_t id = 1; id <= 3; ++id) {
-    std::ofstream{servers.data_dir(id) + "/DAMAGED"} << "a reason";
-    servers.start(id);
-    await("the start", [&] { return servers.status(id).has_value(); });
-  }
-  servers.kill_all();
+  for (size_t id = 1; id <= 3; ++id)
+    set_files_aside(servers, id);
   CHECK(run_line("kvnode log verify " + aside(1)).status == 2);
   run_line("kvnode recover " + servers.data_dir(1)).says("Member 1 knows most");
   auto others = " " + aside(2) + " " + servers.data_dir(3);
@@ -189,7 +193,29 @@ TEST_CASE("members that have all set their files aside recover from them") {
   CHECK(read_until_answered(servers, 3, "a").body == "1");
   // The folders are of the former cluster now.
   servers.kill_all();
-  run_line("kvnode recover " + servers.data_dir(2)).says("Member 2 knows most");
+  auto line = "kvnode recover " + servers.data_dir(2);
+  run_line(line).says("Member 2 knows most");
+  // With no data in the directory itself, the operator has to choose.
+  set_files_aside(servers, 2);
+  run_line(line).says(aside(2) + " is of cluster");
+  run_line(line + " " + servers.data_dir(2) + "/damaged-2")
+    .says("Member 2 knows most");
+}
+
+TEST_CASE("a recovery considers all files that were set aside") {
+  cluster servers{{.args = quick_timing()}};
+  servers.start_all();
+  write_until_done(servers, "a", "1");
+  servers.await_equal();
+  await("a snapshot",
+        [&] { return servers.client(1).post("/snapshot").status == 200; });
+  servers.kill_all();
+  std::filesystem::remove_all(servers.data_dir(1) + "/log");
+  set_files_aside(servers, 1);
+  std::filesystem::create_directory(servers.data_dir(1) + "/damaged-7");
+  auto tried = run_line("kvnode recover --dry-run " + servers.data_dir(1));
+  tried.says("had all 1 keys");
+  tried.says("Left out " + servers.data_dir(1) + "/damaged-7");
 }
 
 TEST_CASE("a member joins the new cluster although the old one would readmit "

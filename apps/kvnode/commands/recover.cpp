@@ -14,6 +14,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <set>
 #include <sstream>
 #include <stdexcept>
 #include <unistd.h>
@@ -85,20 +86,34 @@ std::filesystem::path home_of(const std::string& directory) {
            : std::filesystem::absolute(directory);
 }
 
-/// Returns the folders `damaged-N` with data, unless they are in `named`.
+/// Returns the folders `damaged-N`, unless they are in `named`.
 std::vector<std::string> repair_folders(const std::string& directory,
                                         const std::vector<std::string>& named) {
   std::vector<std::string> result;
   std::error_code ignored;
   for (auto& x : std::filesystem::directory_iterator{directory, ignored})
     if (x.path().filename().string().starts_with(repair_folder_prefix)
-        && exists(x.path() / "log")
-        && std::ranges::none_of(named, [&](auto& y) {
+        && x.is_directory(ignored) && std::ranges::none_of(named, [&](auto& y) {
              return std::filesystem::equivalent(x.path(), y, ignored);
            }))
       result.push_back(x.path());
   std::ranges::sort(result);
   return result;
+}
+
+/// Whose data a directory has, and how far it goes.
+struct directory_end {
+  raft::cluster_id cluster{};
+  raft::entry_id last{};
+};
+
+raft::result_of<directory_end> end_of(const std::string& directory) {
+  auto x = raft::offline::stopped_member::open(directory);
+  if (!x)
+    return x.error();
+  if ((*x)->groups.empty())
+    return directory_end{};
+  return directory_end{(*x)->cluster, (*x)->groups.front().last};
 }
 
 /// Adds the files that members have set aside, if they know more than the member's
@@ -108,26 +123,39 @@ with_repair_folders(const std::vector<std::string>& named) {
   auto has_folders = [&](auto& x) { return !repair_folders(x, named).empty(); };
   if (std::ranges::none_of(named, has_folders))
     return named;
-  auto look_at = [](const std::string& directory) {
-    auto x = raft::offline::stopped_member::open(directory);
-    return x && !(*x)->groups.empty()
-             ? std::pair{(*x)->cluster, (*x)->groups.front().last}
-             : std::pair{raft::cluster_id{}, raft::entry_id{}};
-  };
   raft::cluster_id cluster;
   std::map<std::string, raft::entry_id> ends;
   for (auto& x : named) {
-    auto [its_cluster, last] = look_at(x);
-    cluster = cluster ? cluster : its_cluster;
-    ends[x] = last;
+    auto end = end_of(x);
+    cluster = cluster || !end ? cluster : end->cluster;
+    ends[x] = end ? end->last : raft::entry_id{};
   }
   auto result = named;
-  for (auto& [directory, end] : ends)
-    for (auto& x : repair_folders(directory, named))
+  std::set<raft::cluster_id> clusters;
+  std::string choices;
+  for (auto& [directory, last] : ends)
+    for (auto& x : repair_folders(directory, named)) {
+      auto end = end_of(x);
+      if (end && end->last <= last)
+        continue;
       // A folder may be older than an earlier recovery.
-      if (auto [its_cluster, last] = look_at(x);
-          last > end && (!cluster || its_cluster == cluster))
-        result.push_back(x);
+      if (!end || (cluster && end->cluster != cluster)) {
+        fmt::print("Left out {}: {}\n", on_one_line(x),
+                   end ? "it does not name this cluster"
+                       : on_one_line(end.error().text));
+        continue;
+      }
+      result.push_back(x);
+      if (end->cluster)
+        clusters.insert(end->cluster);
+      choices += fmt::format(" {} is of cluster {}.", x,
+                             to_string(end->cluster));
+    }
+  if (clusters.size() > 1)
+    throw std::runtime_error{
+      "the files that were set aside are of several clusters." + choices
+      + " Repeat the command with a folder of the cluster to recover as its "
+        "last argument"};
   return result;
 }
 
