@@ -99,15 +99,13 @@ raft::offline::first_member first_member_of(const replayed_store& from,
 
 raft::offline::first_state
 first_state_of(const std::shared_ptr<replayed_store>& from) {
-  const auto& state = from->state();
   // A large store must not wait for absent members until it may exceed the memory. This much
   // fits into a member with 128 MiB.
   constexpr uint64_t most_for_older_release = 32 << 20;
-  if (state.size().data > most_for_older_release)
-    return {.machine = {from, &from->store()}, .version = 4};
+  // Never version 2, in which leases have no owners and users cannot be enabled.
   return {.machine = {from, &from->store()},
-          .version = state.leases.has_owners() || state.users.revision() ? 3U
-                                                                         : 2U};
+          .version = from->state().size().data > most_for_older_release ? 4U
+                                                                        : 3U};
 }
 
 std::string shell_word(const std::string& text) {

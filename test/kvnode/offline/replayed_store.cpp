@@ -1,5 +1,6 @@
 #include "kvnode/offline/replayed_store.hpp"
 
+#include "kvnode/offline/new_cluster.hpp"
 #include "kvnode/support/store_fixture.hpp"
 
 #include <caf/raft/data/operation.hpp>
@@ -98,6 +99,14 @@ TEST_CASE("a store of version 1, also an empty one, begins anew in version 2") {
     CHECK(next.dump() == (has_key ? "a=v(4,999,1) " : ""));
     CHECK(next.shared->present().compacted == version_t{1000});
   }
+}
+
+TEST_CASE(
+  "a new cluster has owners of leases before all its members have joined") {
+  auto replay = std::make_shared<replayed_store>();
+  REQUIRE(replay->apply(put_at(4, "a")));
+  replay->begin_anew(version_t{1000});
+  CHECK(first_state_of(replay).version == 3);
 }
 
 TEST_CASE("a comparison in the log pins no history during a replay") {
