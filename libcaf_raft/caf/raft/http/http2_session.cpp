@@ -108,6 +108,16 @@ struct http2_session::callbacks {
     return 0;
   }
 
+  /// Writes a frame of a body, which nghttp2 would first copy to a buffer of its own.
+  static int send_body(nghttp2_session*, nghttp2_frame*, const uint8_t* head,
+                       size_t size, nghttp2_data_source* from, void* x) {
+    constexpr size_t head_size = 9;
+    auto& to = self(x).output_;
+    to.text += chars_of(head, head_size);
+    static_cast<http2_stream*>(from->ptr)->move_body(size, to.text);
+    return to.size() < max_prepared_bytes ? 0 : NGHTTP2_ERR_PAUSE;
+  }
+
   static int on_sent(nghttp2_session* h2, const nghttp2_frame* frame, void*) {
     auto id = frame->hd.stream_id;
     if (ends_stream(*frame)
@@ -130,6 +140,7 @@ struct http2_session::callbacks {
     nghttp2_session_callbacks_set_on_header_callback(all, on_header);
     nghttp2_session_callbacks_set_on_frame_recv_callback(all, on_frame);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(all, on_data);
+    nghttp2_session_callbacks_set_send_data_callback(all, send_body);
     nghttp2_session_callbacks_set_on_frame_send_callback(all, on_sent);
     nghttp2_session_callbacks_set_on_stream_close_callback(all, on_close);
     nghttp2_option* options = nullptr;

@@ -3,7 +3,6 @@
 #include "caf/raft/assert.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace caf::raft::admin {
@@ -70,9 +69,9 @@ nghttp2_nv http2_stream::field_of(std::string_view name, std::string_view value,
 void http2_stream::respond(std::span<const nghttp2_nv> headers, bool has_body) {
   nghttp2_data_provider body{};
   body.source.ptr = this;
-  body.read_callback = [](nghttp2_session*, int32_t, uint8_t* to, size_t size,
+  body.read_callback = [](nghttp2_session*, int32_t, uint8_t*, size_t size,
                           uint32_t* flags, nghttp2_data_source* from, void*) {
-    return static_cast<http2_stream*>(from->ptr)->read(to, size, *flags);
+    return static_cast<http2_stream*>(from->ptr)->offer(size, *flags);
   };
   has_responded_ = true;
   nghttp2_submit_response(h2(), id_, headers.data(), headers.size(),
@@ -112,6 +111,10 @@ void http2_stream::drop_rest() {
 
 /// Fills `output_` beyond `wanted` bytes, or with all the rest.
 void http2_stream::write_pieces(size_t wanted) {
+  // Growing piece by piece would copy each frame once more.
+  if (rest_.missing > 0 && output_.size() <= wanted)
+    output_.text.reserve(output_.text.size()
+                         + std::min(rest_.missing, 2 * wanted));
   while (rest_.missing > 0 && output_.size() <= wanted) {
     auto before = output_.size();
     rest_.next(output_.text);
@@ -134,25 +137,30 @@ void http2_stream::resume() {
     nghttp2_session_resume_data(h2(), id_);
 }
 
-/// Gives nghttp2 as much as the client's windows allow.
-ssize_t http2_stream::read(uint8_t* to, size_t size, uint32_t& flags) {
+/// Offers nghttp2 as much as the client's windows allow. It calls `move_body` next.
+ssize_t http2_stream::offer(size_t size, uint32_t& flags) {
   if (output_.empty() && !has_ended()) {
     is_deferred_ = true;
     return NGHTTP2_ERR_DEFERRED;
   }
   write_pieces(size);
   size = std::min(size, output_.size());
-  std::memcpy(to, output_.rest().data(), size);
-  output_.take(size);
-  free_if_empty(output_.text);
-  session_.stream_output_ -= size;
-  moved_ = session_.owner_.now();
-  if (output_.empty() && has_ended()) {
+  if (size > 0)
+    flags |= NGHTTP2_DATA_FLAG_NO_COPY;
+  if (size == output_.size() && has_ended()) {
     flags |= NGHTTP2_DATA_FLAG_EOF;
     if (send_trailers())
       flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
   }
   return static_cast<ssize_t>(size);
+}
+
+void http2_stream::move_body(size_t size, std::string& to) {
+  to += output_.rest().substr(0, size);
+  output_.take(size);
+  free_if_empty(output_.text);
+  session_.stream_output_ -= size;
+  moved_ = session_.owner_.now();
 }
 
 // -- the end ------------------------------------------------------------------

@@ -24,6 +24,9 @@ public:
 
   virtual void end_input() = 0;
 
+  /// Appends the next bytes of the body to the frames for the client.
+  void move_body(size_t size, std::string& to);
+
   /// All of the answer was sent, but the client still sends.
   void answered_early();
 
@@ -110,7 +113,7 @@ private:
   void resume();
   void write_pieces(size_t wanted);
   void drop_rest();
-  ssize_t read(uint8_t* to, size_t size, uint32_t& flags);
+  ssize_t offer(size_t size, uint32_t& flags);
 
   /// Not empty while `rest_` is not.
   byte_queue output_;
