@@ -407,8 +407,9 @@ std::function<std::optional<plan>(const http_request&)>
 gateway_routes(std::shared_ptr<const server_facts> facts, bool has_methods) {
   return [facts = std::move(facts), has_methods](const http_request& request) {
     auto result = plan_gateway(request, *facts, has_methods);
-    return result ? std::optional{unless_diverged(std::move(*result), *facts)}
-                  : std::nullopt;
+    if (result)
+      refuse_if_diverged(*result, *facts);
+    return result;
   };
 }
 

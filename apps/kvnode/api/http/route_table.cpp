@@ -30,6 +30,19 @@ plan support(const kv_request& x) {
   return result;
 }
 
+/// Adapts a plan to a member that cannot judge its client yet.
+plan without_users(plan todo, const kv_request& x) {
+  if (!todo.may_write)
+    return when_users_are_known(std::move(todo), x);
+  // The store judges a command by the users at its place in the log, but it does not
+  // see the session.
+  if (x.token != nullptr)
+    return failure_answer(
+      raft::errc::no_leader, request_effect::reads,
+      "this member has not caught up, so it cannot check the user yet");
+  return todo;
+}
+
 } // namespace
 
 route_row row_of(const kv_route& x,
@@ -37,19 +50,15 @@ route_row row_of(const kv_route& x,
   auto is_bare = x.path == "/";
   auto handle = [facts, is_bare, inner = x.handle](const routed_request& y) {
     kv_request request{y, *facts};
-    auto todo = unless_diverged(inner(request), *facts);
+    // One plan for all steps: each move of it costs as much as a check.
+    auto todo = inner(request);
+    refuse_if_diverged(todo, *facts);
     // With other methods, bare paths change members.
     if (!is_bare || y.request.method == http_method::put)
-      todo = unless_dry_run(std::move(todo), y.query);
-    // The store judges a command by the users at its place in the log, but it does not
-    // see the session.
-    if (todo.may_write && y.token != nullptr && !facts->can_judge(y.token))
-      return plan{failure_answer(
-        raft::errc::no_leader, request_effect::reads,
-        "this member has not caught up, so it cannot check the user yet")};
-    if (todo.may_write)
-      return todo;
-    return when_users_are_known(std::move(todo), request);
+      refuse_if_dry_run(todo, y.query);
+    if (!facts->can_judge(y.token)) [[unlikely]]
+      todo = without_users(std::move(todo), request);
+    return todo;
   };
   return {x.path, x.allowed, x.roles, handle, x.checks_prefix};
 }
@@ -70,14 +79,13 @@ route_row guarded_row(route_row row,
   return row;
 }
 
-plan unless_diverged(plan x, const server_facts& facts) {
+void refuse_if_diverged(plan& x, const server_facts& facts) {
   if (!x.answer && facts.has_diverged()) [[unlikely]] {
     x.answer = error_answer(
       503, "diverged",
       fmt::format("{}; nothing was done. Ask another member", diverged_text));
     x.audit = nullptr;
   }
-  return x;
 }
 
 void add_routes(route_options& to,

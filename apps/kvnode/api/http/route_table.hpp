@@ -46,7 +46,7 @@ route_row guarded_row(route_row row,
                       const std::shared_ptr<const server_facts>& facts);
 
 /// At a member that has diverged, replaces a plan that needs the group with a refusal.
-plan unless_diverged(plan x, const server_facts& facts);
+void refuse_if_diverged(plan& x, const server_facts& facts);
 
 /// Adds the routes of kvnode, and those that every application has.
 /// @param ckite Whether to accept CKite's GETs that change state.

@@ -122,7 +122,8 @@ plan plan_action(const routed_request& from, group_request what,
     });
   });
   result.audit = audit_action(std::move(action));
-  return unless_dry_run(std::move(result), from.query);
+  refuse_if_dry_run(result, from.query);
+  return result;
 }
 
 /// In a group, a member has the id of its node, which the next free one need not be.

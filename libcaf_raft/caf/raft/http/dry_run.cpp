@@ -12,15 +12,16 @@ bool asks_for_dry_run(const query_string& query) {
   return false;
 }
 
-plan unless_dry_run(plan x, const query_string& query) {
+void refuse_if_dry_run(plan& x, const query_string& query) {
   if (x.may_write && asks_for_dry_run(query))
-    return bad_request("this route has no dry run; nothing was done");
-  return x;
+    x = bad_request("this route has no dry run; nothing was done");
 }
 
 void refuse_dry_runs(route_row& row) {
   row.handle = [inner = row.handle](const routed_request& x) {
-    return unless_dry_run(inner(x), x.query);
+    auto result = inner(x);
+    refuse_if_dry_run(result, x.query);
+    return result;
   };
 }
 

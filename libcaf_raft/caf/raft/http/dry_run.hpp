@@ -10,7 +10,7 @@ namespace caf::raft::admin {
 bool asks_for_dry_run(const query_string& query);
 
 /// For a route that has no dry run: refuses a change that asks for one.
-plan unless_dry_run(plan x, const query_string& query);
+void refuse_if_dry_run(plan& x, const query_string& query);
 
 /// The same for all requests of a route.
 void refuse_dry_runs(route_row& row);
