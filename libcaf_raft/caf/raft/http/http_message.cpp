@@ -3,13 +3,12 @@
 #include "caf/raft/http/text.hpp"
 
 #include <boost/beast/http/status.hpp>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <ctime>
-#include <iterator>
 
 namespace caf::raft::admin {
 
@@ -46,23 +45,30 @@ std::string_view reason_of(unsigned status) {
   return {text.data(), text.size()};
 }
 
-void add_one(std::string& to, std::string_view text) {
-  to += text;
+/// The status line and the header of an answer. Appending to it needs no call, unlike with a string.
+using head_text = fmt::memory_buffer;
+
+/// Inlined, a literal takes a few instructions.
+[[gnu::always_inline]] inline void add_one(head_text& to,
+                                           std::string_view text) {
+  auto size = to.size();
+  to.resize(size + text.size());
+  std::char_traits<char>::copy(to.data() + size, text.data(), text.size());
 }
 
-void add_one(std::string& to, uint64_t number) {
-  char digits[20];
-  to.append(digits, std::to_chars(digits, std::end(digits), number).ptr);
+void add_one(head_text& to, uint64_t number) {
+  fmt::format_int digits{number};
+  add_one(to, {digits.data(), digits.size()});
 }
 
 /// Appends texts and numbers. Each answer has about ten of them, and formatting
 /// them costs more than the rest of it.
 template <class... Ts>
-void add(std::string& to, const Ts&... xs) {
+[[gnu::always_inline]] inline void add(head_text& to, const Ts&... xs) {
   (add_one(to, xs), ...);
 }
 
-void add_stamp(std::string& to, const read_as::stamp& x) {
+void add_stamp(head_text& to, const read_as::stamp& x) {
   add(to, "Raft-Read: ", consistency_name(x.kind),
       "\r\nRaft-Index: ", x.index.value, "\r\n");
   if (x.age)
@@ -72,11 +78,11 @@ void add_stamp(std::string& to, const read_as::stamp& x) {
         "\r\n");
 }
 
-void add_connection(std::string& to, const answer_form& form) {
+void add_connection(head_text& to, const answer_form& form) {
   if (form.last)
-    to += "Connection: close\r\n";
+    add(to, "Connection: close\r\n");
   else if (form.http_1_0)
-    to += "Connection: keep-alive\r\n";
+    add(to, "Connection: keep-alive\r\n");
 }
 
 } // namespace
@@ -89,47 +95,51 @@ bool entity_tags::fit(index_t current) const {
 
 void append(std::string& to, const http_answer& answer,
             const answer_form& form) {
-  add(to, "HTTP/1.1 ", answer.status, " ", reason_of(answer.status), "\r\n",
+  head_text head;
+  add(head, "HTTP/1.1 ", answer.status, " ", reason_of(answer.status), "\r\n",
       usual_header());
   if (answer.version)
-    add(to, "ETag: \"", answer.version->value, "\"\r\n");
+    add(head, "ETag: \"", answer.version->value, "\"\r\n");
   if (answer.stamp)
-    add_stamp(to, *answer.stamp);
+    add_stamp(head, *answer.stamp);
   if (answer.allow)
-    add(to, "Allow: ", *answer.allow, "\r\n");
+    add(head, "Allow: ", *answer.allow, "\r\n");
   if (!answer.timing.empty())
-    add(to, "Server-Timing: ", answer.timing, "\r\n");
+    add(head, "Server-Timing: ", answer.timing, "\r\n");
   if (answer.status == 429 || answer.status == 503)
-    to += "Retry-After: 1\r\n";
-  add_connection(to, form);
+    add(head, "Retry-After: 1\r\n");
+  add_connection(head, form);
   if (answer.content == http_answer::content_t::json)
-    to += "Content-Type: application/json\r\n";
+    add(head, "Content-Type: application/json\r\n");
   else if (answer.content == http_answer::content_t::octets)
-    to += "Content-Type: application/octet-stream\r\n";
+    add(head, "Content-Type: application/octet-stream\r\n");
   else if (answer.content == http_answer::content_t::text)
-    to += "Content-Type: text/plain; charset=utf-8\r\n";
+    add(head, "Content-Type: text/plain; charset=utf-8\r\n");
   else if (answer.content == http_answer::content_t::metrics)
-    to += "Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n";
+    add(head, "Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n");
   if (answer.depends_on_accept)
-    to += "Vary: Accept\r\n";
-  to += answer.header;
-  to += form.header;
+    add(head, "Vary: Accept\r\n");
+  add(head, answer.header);
+  add(head, form.header);
   // An answer without content has no length either (RFC 9110, 8.6).
   if (answer.status != 204 && answer.status != 304)
-    add(to, "Content-Length: ", answer.body().size(), "\r\n");
-  to += "\r\n";
+    add(head, "Content-Length: ", answer.body().size(), "\r\n");
+  add(head, "\r\n");
+  to.append(head.data(), head.size());
   if (!form.head)
     to += answer.body();
 }
 
 void append_stream_head(std::string& to, std::string_view content_type,
                         const answer_form& form) {
-  add(to, "HTTP/1.1 200 OK\r\n", usual_header());
-  add_connection(to, form);
+  head_text head;
+  add(head, "HTTP/1.1 200 OK\r\n", usual_header());
+  add_connection(head, form);
   // Otherwise nginx would hold back the messages until its buffer is full.
-  add(to, "Content-Type: ", content_type, "\r\nX-Accel-Buffering: no\r\n",
+  add(head, "Content-Type: ", content_type, "\r\nX-Accel-Buffering: no\r\n",
       form.header, form.http_1_0 ? "" : "Transfer-Encoding: chunked\r\n",
       "\r\n");
+  to.append(head.data(), head.size());
 }
 
 http_answer json_answer(std::string text) {
