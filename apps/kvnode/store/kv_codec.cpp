@@ -2,6 +2,9 @@
 
 #include "kvnode/store/kv_wire.hpp"
 
+#include <array>
+#include <span>
+
 namespace kvnode {
 
 namespace {
@@ -116,6 +119,18 @@ void fill(schema::Answer::Page::Builder to, const answer& from) {
   to.setNext(kv_wire::blob(from.next));
 }
 
+/// Each member answers each write, and a builder costs far more to make than to use again.
+raft::bytes encode_done(version_t version) {
+  constexpr auto size = 1 + capnp::sizeInWords<schema::Answer>();
+  thread_local std::array<capnp::word, size> words{};
+  thread_local capnp::FlatMessageBuilder message{
+    kj::arrayPtr(words.data(), size)};
+  thread_local auto root = message.initRoot<schema::Answer>();
+  root.setDone(version.value);
+  auto all = std::as_bytes(std::span{words});
+  return {all.begin(), all.end()};
+}
+
 } // namespace
 
 raft::result_of<command> kv_wire::read_command(schema::Command::Reader from) {
@@ -187,10 +202,11 @@ raft::bytes encode(const query& from) {
 
 raft::bytes encode(const answer& from) {
   using kind = answer::kind_t;
+  if (from.kind == kind::done)
+    return encode_done(from.version);
   return kv_wire::build<schema::Answer>(blob_words(from), [&](auto to) {
     switch (from.kind) {
       case kind::done:
-        to.setDone(from.version.value);
         break;
       case kind::not_found:
         to.setNotFound();
