@@ -216,6 +216,65 @@ TEST_CASE("a recovery considers all files that were set aside") {
   auto tried = run_line("kvnode recover --dry-run " + servers.data_dir(1));
   tried.says("had all 1 keys");
   tried.says("Left out " + servers.data_dir(1) + "/damaged-7");
+  run_line("kvnode export " + servers.data_dir(1))
+    .says("Its former data is in");
+}
+
+TEST_CASE("a recovery takes from an older folder what its directory lacks") {
+  auto args = quick_timing();
+  args.insert(args.end(), {"--snapshot-entries", "5"});
+  cluster servers{{.args = args}};
+  auto home = servers.data_dir(1);
+  auto checkpoint = [&] {
+    await("a checkpoint", [&] {
+      auto status = servers.status(1);
+      return status && status->at("machine_version").at("running") >= 4
+             && servers.client(1).post("/snapshot").status == 200;
+    });
+  };
+  servers.start_all();
+  write_until_done(servers, "a", "precious");
+  read_until_answered(servers, 1, "a");
+  checkpoint();
+  servers.kill(1);
+  std::ofstream{home + "/DAMAGED"} << "a reason";
+  servers.start(1);
+  write_until_done(servers, "b", "");
+  read_until_answered(servers, 1, "b");
+  checkpoint();
+  servers.kill_all();
+  auto line = "kvnode recover --dry-run " + home;
+  for (auto& x : std::filesystem::directory_iterator{home + "/machine-state"})
+    std::fstream{x.path()} << "spoiled";
+  run_line(line).says("had all 2 keys");
+  // The log is of no use without its checkpoint, however far it goes.
+  for (auto& x : std::filesystem::directory_iterator{home + "/snapshots"})
+    std::filesystem::resize_file(x.path(), 100);
+  run_line(line).says("had all 1 keys");
+}
+
+TEST_CASE(
+  "a recovery does not pass over newer data that it cannot choose itself") {
+  cluster servers{{.members = 5, .args = quick_timing()}};
+  servers.start_all();
+  write_until_done(servers, "a", "1");
+  servers.await_equal();
+  servers.kill(1);
+  write_until_done(servers, "b", "2");
+  read_until_answered(servers, 2, "b");
+  servers.kill_all();
+  auto second = servers.data_dir(2);
+  REQUIRE(
+    run_line("kvnode recover --set-aside-for 0123456789abcdef " + second).status
+    == 0);
+  servers.give_arguments(2, {"--join", "--cluster-id", "0123456789abcdef"});
+  servers.start(2);
+  await("the start", [&] { return servers.status(2).has_value(); });
+  servers.kill(2);
+  auto line = "kvnode recover --dry-run " + servers.data_dir(1) + " " + second;
+  auto folder = second + "/before-recovery-1";
+  run_line(line).says(folder + " has newer data");
+  run_line(line + " " + folder).says("had all 2 keys");
 }
 
 TEST_CASE("a member joins the new cluster although the old one would readmit "

@@ -2,6 +2,7 @@
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/private_output.hpp"
 #include "kvnode/commands/source_options.hpp"
+#include "kvnode/offline/aside_folders.hpp"
 #include "kvnode/offline/damaged_values.hpp"
 #include "kvnode/offline/new_cluster.hpp"
 #include "kvnode/offline/restored_start.hpp"
@@ -14,6 +15,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -32,9 +34,16 @@ saved_state load_stopped_member(const std::string& path,
                                 bool& is_damaged) {
   auto member
     = raft::offline::stopped_member::open(folder_with_data(path)).value();
-  if (!member->cluster && member->groups.empty())
-    throw std::runtime_error{
-      path + " has no keys to export: its member has not joined a cluster yet"};
+  auto has_entries = [](auto& x) { return static_cast<bool>(x.last.index); };
+  if (member->damage.empty()
+      && std::ranges::none_of(member->groups, has_entries)) {
+    auto text = path
+                + " has no keys to export: its member has not joined a cluster "
+                  "yet, or has received nothing";
+    for (auto& x : unused_folders({path}))
+      text += ". Its former data is in " + x;
+    throw std::runtime_error{text};
+  }
   saved_state result{replayed_store{skipped}, {}, {}};
   for (auto& x : member->damage)
     fmt::print(stderr, "Damaged: {}\n", on_one_line(x));

@@ -1,4 +1,5 @@
 #include "kvnode/commands/commands.hpp"
+#include "kvnode/offline/aside_folders.hpp"
 #include "kvnode/offline/damaged_values.hpp"
 #include "kvnode/offline/recovery_text.hpp"
 #include "kvnode/offline/restored_start.hpp"
@@ -14,7 +15,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
-#include <set>
 #include <sstream>
 #include <stdexcept>
 #include <unistd.h>
@@ -72,91 +72,6 @@ int set_aside_to_join(const recover_options& xs) {
   else
     fmt::print("The former data is in {}.\n", on_one_line(*where));
   return EXIT_SUCCESS;
-}
-
-constexpr std::string_view repair_folder_prefix = "damaged-";
-
-/// Returns the data directory that has this folder `damaged-N`; any other
-/// directory is its own.
-std::filesystem::path home_of(const std::string& directory) {
-  auto path = std::filesystem::canonical(directory);
-  return path.filename().string().starts_with(repair_folder_prefix)
-             && exists(path.parent_path() / "LOCK")
-           ? path.parent_path()
-           : std::filesystem::absolute(directory);
-}
-
-/// Returns the folders `damaged-N`, unless they are in `named`.
-std::vector<std::string> repair_folders(const std::string& directory,
-                                        const std::vector<std::string>& named) {
-  std::vector<std::string> result;
-  std::error_code ignored;
-  for (auto& x : std::filesystem::directory_iterator{directory, ignored})
-    if (x.path().filename().string().starts_with(repair_folder_prefix)
-        && x.is_directory(ignored) && std::ranges::none_of(named, [&](auto& y) {
-             return std::filesystem::equivalent(x.path(), y, ignored);
-           }))
-      result.push_back(x.path());
-  std::ranges::sort(result);
-  return result;
-}
-
-/// Whose data a directory has, and how far it goes.
-struct directory_end {
-  raft::cluster_id cluster{};
-  raft::entry_id last{};
-};
-
-raft::result_of<directory_end> end_of(const std::string& directory) {
-  auto x = raft::offline::stopped_member::open(directory);
-  if (!x)
-    return x.error();
-  if ((*x)->groups.empty())
-    return directory_end{};
-  return directory_end{(*x)->cluster, (*x)->groups.front().last};
-}
-
-/// Adds the files that members have set aside, if they know more than the member's
-/// directory. They may be the only copy: the repair needs a majority.
-std::vector<std::string>
-with_repair_folders(const std::vector<std::string>& named) {
-  auto has_folders = [&](auto& x) { return !repair_folders(x, named).empty(); };
-  if (std::ranges::none_of(named, has_folders))
-    return named;
-  raft::cluster_id cluster;
-  std::map<std::string, raft::entry_id> ends;
-  for (auto& x : named) {
-    auto end = end_of(x);
-    cluster = cluster || !end ? cluster : end->cluster;
-    ends[x] = end ? end->last : raft::entry_id{};
-  }
-  auto result = named;
-  std::set<raft::cluster_id> clusters;
-  std::string choices;
-  for (auto& [directory, last] : ends)
-    for (auto& x : repair_folders(directory, named)) {
-      auto end = end_of(x);
-      if (end && end->last <= last)
-        continue;
-      // A folder may be older than an earlier recovery.
-      if (!end || (cluster && end->cluster != cluster)) {
-        fmt::print("Left out {}: {}\n", on_one_line(x),
-                   end ? "it does not name this cluster"
-                       : on_one_line(end.error().text));
-        continue;
-      }
-      result.push_back(x);
-      if (end->cluster)
-        clusters.insert(end->cluster);
-      choices += fmt::format(" {} is of cluster {}.", x,
-                             to_string(end->cluster));
-    }
-  if (clusters.size() > 1)
-    throw std::runtime_error{
-      "the files that were set aside are of several clusters." + choices
-      + " Repeat the command with a folder of the cluster to recover as its "
-        "last argument"};
-  return result;
 }
 
 void change_address(std::vector<std::string>& members,
@@ -266,7 +181,8 @@ void refuse_to_drop_users(const std::vector<std::string>& directories) {
              "store did, enable them again before clients can reach it.\n");
 }
 
-/// Loads the member that knows most. Its damaged values come from the other directories.
+/// Loads the member that knows most. Its damaged values come from the other directories,
+/// or from files that were set aside.
 replayed_store load_best(const raft::offline::examination& from,
                          const new_cluster_settings& cfg,
                          bool without_damaged) {
@@ -278,6 +194,11 @@ replayed_store load_best(const raft::offline::examination& from,
     if (replayed_store other{cfg.skipped, cfg.data_dir};
         i != best && other.load(*from.survivors[i]))
       damaged = mend_values(result.state(), damaged, other.state());
+  for (auto& x : unused_folders(from.directories))
+    if (replayed_store other{cfg.skipped, cfg.data_dir}; !damaged.empty())
+      if (auto member = raft::offline::stopped_member::open(x);
+          member && other.load(**member))
+        damaged = mend_values(result.state(), damaged, other.state());
   if (damaged.empty())
     return result;
   if (!without_damaged)
@@ -302,9 +223,11 @@ bool operator_agrees() {
 }
 
 int recover_from(const recover_options& xs) {
-  auto from = raft::offline::examine_with(with_repair_folders(xs.directories),
-                                          xs.lost, note_missing_values)
-                .value();
+  auto examined = raft::offline::examine_with(
+    with_repair_folders(xs.directories), xs.lost, note_missing_values);
+  if (examined || examined.error().code == raft::errc::invalid_argument)
+    refuse_to_pass_over(xs.directories, examined ? &*examined : nullptr);
+  auto from = std::move(examined).value();
   auto& first = xs.directories.front();
   if (auto home = home_of(first); !equivalent(home, first))
     return complain(fmt::format(

@@ -50,6 +50,14 @@ std::string describe_survivor(const examination& x, size_t position) {
   auto& member = *x.survivors[position];
   auto result = fmt::format(
     "  {}: member {}", on_one_line(x.directories[position]), member.id.value);
+  // The snapshots of 0.3.0 name no cluster.
+  if (!member.cluster && !member.groups.empty()
+      && member.groups.front().snapshot.index)
+    return fmt::format(
+      "  {}: not used, since its cluster is unknown. `kvnode export` reads its "
+      "snapshot, up to revision {}\n",
+      on_one_line(x.directories[position]),
+      member.groups.front().snapshot.index.value);
   if (!member.cluster || member.groups.empty())
     return result + ", no data\n";
   auto& group = member.groups.front();

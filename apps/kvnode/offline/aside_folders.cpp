@@ -1,0 +1,139 @@
+#include "kvnode/offline/aside_folders.hpp"
+
+#include "kvnode/offline/damaged_values.hpp"
+#include "kvnode/text.hpp"
+
+#include <caf/raft/offline/survivors.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <stdexcept>
+
+namespace kvnode {
+
+namespace {
+
+bool is_of_repair(const std::filesystem::path& folder) {
+  return folder.filename().string().starts_with("damaged-");
+}
+
+/// Returns the folders of a directory, unless they are in `used`.
+std::vector<std::string> folders_in(const std::string& directory,
+                                    const std::vector<std::string>& used) {
+  std::vector<std::string> result;
+  std::error_code ignored;
+  for (auto& x : std::filesystem::directory_iterator{directory, ignored})
+    if ((is_of_repair(x)
+         || x.path().filename().string().starts_with("before-recovery-"))
+        && x.is_directory(ignored) && std::ranges::none_of(used, [&](auto& y) {
+             return std::filesystem::equivalent(x.path(), y, ignored);
+           }))
+      result.push_back(x.path());
+  std::ranges::sort(result);
+  return result;
+}
+
+/// Whose data a directory has, and how far it goes.
+struct directory_end {
+  raft::cluster_id cluster{};
+  raft::entry_id last{};
+  /// A store can be made of it.
+  bool is_usable = false;
+  /// Why it cannot be read; empty if it can.
+  std::string problem{};
+};
+
+directory_end end_of_directory(const std::string& directory) {
+  auto opened = raft::offline::stopped_member::open(directory);
+  if (!opened)
+    return {.problem = opened.error().text};
+  auto& member = **opened;
+  if (member.groups.empty())
+    return {member.cluster};
+  note_missing_values(member);
+  auto& group = member.groups.front();
+  return {member.cluster, group.last,
+          group.last.index
+            && raft::offline::usable_copy(member, group.group) != nullptr};
+}
+
+} // namespace
+
+std::filesystem::path home_of(const std::string& directory) {
+  auto path = std::filesystem::canonical(directory);
+  return is_of_repair(path) && exists(path.parent_path() / "LOCK")
+           ? path.parent_path()
+           : std::filesystem::absolute(directory);
+}
+
+std::vector<std::string>
+unused_folders(const std::vector<std::string>& directories) {
+  std::vector<std::string> result;
+  for (auto& x : directories)
+    std::ranges::move(folders_in(x, directories), std::back_inserter(result));
+  return result;
+}
+
+std::vector<std::string>
+with_repair_folders(const std::vector<std::string>& named) {
+  if (std::ranges::none_of(unused_folders(named), is_of_repair))
+    return named;
+  raft::cluster_id cluster;
+  std::map<std::string, raft::entry_id> ends;
+  for (auto& x : named) {
+    auto end = end_of_directory(x);
+    cluster = cluster ? cluster : end.cluster;
+    ends[x] = end.is_usable ? end.last : raft::entry_id{};
+  }
+  auto result = named;
+  std::set<raft::cluster_id> clusters;
+  std::string choices;
+  for (auto& [directory, last] : ends)
+    for (auto& x : folders_in(directory, named)) {
+      auto end = is_of_repair(x) ? end_of_directory(x) : directory_end{};
+      if (!end.problem.empty())
+        fmt::print("Left out {}: {}\n", on_one_line(x),
+                   on_one_line(end.problem));
+      // A folder may be older than an earlier recovery.
+      if (end.last <= last
+          || (cluster && end.cluster && end.cluster != cluster))
+        continue;
+      result.push_back(x);
+      if (end.cluster && clusters.insert(end.cluster).second)
+        choices += fmt::format(" {} is of cluster {}.", x,
+                               to_string(end.cluster));
+    }
+  if (clusters.size() > 1)
+    throw std::runtime_error{
+      "the files that were set aside are of several clusters." + choices
+      + " Add a folder of the cluster to recover as the last argument"};
+  return result;
+}
+
+void refuse_to_pass_over(const std::vector<std::string>& named,
+                         const raft::offline::examination* found) {
+  auto kept = found ? found->found.groups.front().kept.last.index
+                    : raft::index_t{};
+  for (auto& directory : named) {
+    auto folders = folders_in(directory, found ? found->directories : named);
+    if (folders.empty() || end_of_directory(directory).is_usable)
+      continue;
+    // A recovery or a restore raises the revisions, so these compare across clusters.
+    for (auto& x : folders)
+      if (auto end = end_of_directory(x);
+          end.is_usable && end.last.index > kept)
+        throw std::runtime_error{fmt::format(
+          "{} has newer data, up to revision {} of cluster {}. Add it as the "
+          "last "
+          "argument, and leave out the directories of other clusters. To do "
+          "without "
+          "it, move it out of {}",
+          x, end.last.index.value, to_string(end.cluster), directory)};
+  }
+}
+
+} // namespace kvnode
