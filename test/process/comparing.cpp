@@ -106,3 +106,19 @@ TEST_CASE("two members that differ say so by themselves, and both stay") {
   CHECK(read_until_answered(servers, 1, "lost").status == 200);
   CHECK(read_until_answered(servers, 2, "lost").status == 404);
 }
+
+TEST_CASE("a recovery does not use a member that has stopped as diverged") {
+  cluster servers{{.args = quick_timing()}};
+  make_last_member_diverge(servers);
+  restart_with(servers, {"--repair=off", "--compare-every=100"});
+  REQUIRE(servers.process(3).wait(seconds(60)));
+  servers.kill_all();
+  temporary_directory place;
+  command recover{.args = {KVNODE_PATH, "recover", "--dry-run",
+                           servers.data_dir(3)},
+                  .environment = {},
+                  .directory = "/",
+                  .log = place.path() + "/output"};
+  REQUIRE(process{recover}.wait(seconds(120)));
+  CHECK(has_text(contents_of(recover.log), "no directory has usable data"));
+}

@@ -224,7 +224,7 @@ bool operator_agrees() {
 
 int recover_from(const recover_options& xs) {
   auto examined = raft::offline::examine_with(
-    with_repair_folders(xs.directories), xs.lost, note_missing_values);
+    with_repair_folders(xs.directories), xs.lost, inspect_survivor);
   if (examined || examined.error().code == raft::errc::invalid_argument)
     refuse_to_pass_over(xs.directories, examined ? &*examined : nullptr);
   auto from = std::move(examined).value();

@@ -2,6 +2,7 @@
 
 #include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/store/comparison_rule.hpp"
+#include "kvnode/store/diverged_reason.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -240,7 +241,7 @@ private:
 
   void rebuild() const {
     cfg_.rebuild("at entry " + to_string(seen_.verdict.entry)
-                 + ", its state differed from that of the majority");
+                 + std::string{diverged_reason});
   }
 
   bool send(raft::request_kind kind, const store_request& request) {

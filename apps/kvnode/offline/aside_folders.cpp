@@ -54,7 +54,7 @@ directory_end end_of_directory(const std::string& directory) {
   auto& member = **opened;
   if (member.groups.empty())
     return {member.cluster};
-  note_missing_values(member);
+  inspect_survivor(member);
   auto& group = member.groups.front();
   return {member.cluster, group.last,
           group.last.index

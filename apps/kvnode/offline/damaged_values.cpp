@@ -1,5 +1,6 @@
 #include "kvnode/offline/damaged_values.hpp"
 
+#include "kvnode/store/diverged_reason.hpp"
 #include "kvnode/text.hpp"
 
 #include <fmt/format.h>
@@ -56,6 +57,13 @@ void note_missing_values(raft::offline::stopped_member& member) {
     return;
   if (auto& gap = store.state().values->missing_file(); !gap.empty())
     member.groups.front().damage.push_back(gap);
+}
+
+void inspect_survivor(raft::offline::stopped_member& member) {
+  note_missing_values(member);
+  auto has_diverged = [](auto& x) { return x.ends_with(diverged_reason); };
+  for (auto& x : member.groups)
+    x.lacks_snapshot |= std::ranges::any_of(x.damage, has_diverged);
 }
 
 std::string describe_value(const value_name& x) {

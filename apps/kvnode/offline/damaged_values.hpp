@@ -22,6 +22,9 @@ std::vector<std::string> verify_values(raft::offline::stopped_member& member);
 /// member cannot start, unlike one with some damaged values.
 void note_missing_values(raft::offline::stopped_member& member);
 
+/// The same, and keeps a recovery from choosing a state that has diverged.
+void inspect_survivor(raft::offline::stopped_member& member);
+
 /// Returns a sentence for the operator.
 std::string describe_value(const value_name& x);
 

@@ -1,6 +1,7 @@
 #include "kvnode/process/rebuild.hpp"
 
 #include "kvnode/process/log_output.hpp"
+#include "kvnode/store/diverged_reason.hpp"
 
 #include <caf/raft/configuration.hpp>
 #include <caf/raft/offline/found_cluster.hpp>
@@ -122,6 +123,10 @@ void rebuild_member(const std::string& reason) {
   plan.ending.lock();
   if (!plan.repairs) {
     complain("this member must stop, since --repair is off: " + reason);
+    // Damage is found again, and may be mended by hand. A wrong state leaves no other trace.
+    if (reason.ends_with(diverged_reason))
+      if (auto ok = raft::offline::distrust(plan.directory, reason); !ok)
+        complain(ok.error().text);
     exit_with_failure();
   }
   complain("this member starts again to get its data from the others: "
