@@ -30,6 +30,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} waits for something before it can take part.'
 
+      - alert: KvnodeUnhealthy
+        # For causes without an alert of their own, such as a disk that hangs.
+        expr: raft_healthy == 0 and raft_waiting == 0 and raft_disk_trouble == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} fails its health check.'
+
       - alert: KvnodeElections
         expr: max by (job) (increase(raft_leader_changes_total[15m])) > 5
         labels:

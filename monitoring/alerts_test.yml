@@ -88,6 +88,29 @@ tests:
             exp_annotations:
               summary: 'a:1 waits for something before it can take part.'
 
+  - name: KvnodeUnhealthy
+    interval: 15s
+    input_series:
+      - series: 'raft_healthy{job="kvnode",instance="a:1"}'
+        values: '1+0x3 0+0x30'
+      - series: 'raft_waiting{job="kvnode",instance="a:1"}'
+        values: '0+0x34'
+      - series: 'raft_disk_trouble{job="kvnode",instance="a:1"}'
+        values: '0+0x34'
+    alert_rule_test:
+      - alertname: KvnodeUnhealthy
+        eval_time: 5m45s
+        exp_alerts: []
+      - alertname: KvnodeUnhealthy
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels:
+              job: kvnode
+              instance: 'a:1'
+              severity: warning
+            exp_annotations:
+              summary: 'a:1 fails its health check.'
+
   - name: KvnodeElections
     interval: 15s
     input_series:

@@ -236,6 +236,7 @@ std::vector<fault> all_faults() {
        x.sim.start(server_id{4});
      },
      6min},
+    {"KvnodeUnhealthy", [](auto& x) { x.sim.stall_disk(x.follower()); }, 7min},
     {"KvnodeElections",
      [](auto& x) { x.repeated = [&x] { transfer_leadership(x); }; }, 3min},
     {"KvnodeMemberSilent", [](auto& x) { x.sim.pause(x.follower()); }, 2min},

@@ -66,6 +66,8 @@ std::string note_of(const json& status) {
     return is_kvnode
              ? "no leader. If the majority is lost for good, see kvnode recover"
              : "no leader";
+  if (auto why = status.value("unhealthy", json{}); !why.is_null())
+    return cell(why);
   if (is_set(status.value("capacity", json::object()), "full"))
     return "the store is full";
   if (auto backup = status.value("backup", json{});

@@ -51,6 +51,12 @@ TEST_CASE("the status is shown if any endpoint answers") {
            "members");
 }
 
+TEST_CASE("the status notes why a member is unhealthy") {
+  auto stuck = outdated;
+  stuck["unhealthy"] = "its disk hangs";
+  CHECK(shown("status", {stuck}).find("its disk hangs") != std::string::npos);
+}
+
 TEST_CASE("all endpoints explain what they wait for") {
   const std::string body = R"({"id":1,"term":2,"leader":null,"findings":[]})";
   stage x{{success(body), not_sent()}};

@@ -2,6 +2,7 @@
 
 #include "kvnode/api/http/reporters.hpp"
 
+#include <caf/raft/admin/health.hpp>
 #include <caf/raft/admin/metrics_text.hpp>
 
 #include <optional>
@@ -36,6 +37,7 @@ inline std::string scrape(const raft::status& member,
   all.insert(all.end(), from.more.begin(), from.more.end());
   for (auto& x : reporters)
     x.metrics({member}, all);
+  all.push_back(raft::admin::health_metric(member, reporters));
   return metrics_text(all, from, "kvnode");
 }
 

@@ -223,11 +223,7 @@ checked_token check_caller(const server_facts& facts, const method& wanted,
   auto is_ahead = !facts.needs_token() && !is_for_probes(wanted)
                   && parse_session_token(token)
                   && facts.find_user(token, {}).is_too_early;
-  // See `rpc::ask_as`.
-  auto shows_health = wanted.json_path == "kv/range" && result.refusal
-                      && result.refusal->code == grpc_code::permission_denied;
-  if (allowed.is_too_early || is_ahead || shows_health
-      || (may_change && is_unknown)
+  if (allowed.is_too_early || is_ahead || (may_change && is_unknown)
       || (may_change
           && (wanted.shape == of_cluster || wanted.shape == of_users)))
     result.again = [&facts, &wanted, is_json, token = std::string{token},
@@ -268,6 +264,9 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
   if (!client.refusal && needs_store && start.facts.has_diverged())
     client.refusal = rpc_error{grpc_code::unavailable,
                                std::string{diverged_text}};
+  if (client.refusal && client.refusal->code == grpc_code::permission_denied
+      && x.json_path == "kv/range")
+    return served_by<deny_range>(std::move(start));
   if (client.refusal)
     return refuse_call(std::move(start), *client.refusal);
   if (start.token) {

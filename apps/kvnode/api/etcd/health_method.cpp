@@ -1,3 +1,4 @@
+#include "kvnode/api/etcd/plain_methods.hpp"
 #include "kvnode/api/etcd/waiting_methods.hpp"
 
 #include <caf/raft/admin/health.hpp>
@@ -61,6 +62,19 @@ private:
 
 std::unique_ptr<call> open_health(rpc_start start) {
   return std::make_unique<health_call>(std::move(start));
+}
+
+void when_healthy(rpc& call, std::function<void()> then) {
+  auto judge = [&call, then = std::move(then)](const raft::status* member) {
+    if (member == nullptr)
+      return call.fail(
+        {grpc_code::unavailable, "this member has not answered in time"});
+    auto x = ailment_of(*member);
+    if (x && (x->code == "disk_stuck" || x->code == "commit_waits"))
+      return call.fail({grpc_code::unavailable, x->text});
+    call.catch_up(then);
+  };
+  call.start().channel.ask(ask_status{}, judge);
 }
 
 } // namespace kvnode::etcd

@@ -208,7 +208,9 @@ std::optional<read_keys> read_of(rpc& call, const pb::RangeRequest& x) {
   return std::nullopt;
 }
 
-void serve_range(rpc& call, pb::RangeRequest& x) {
+namespace {
+
+void read_range(rpc& call, const pb::RangeRequest& x) {
   if (call.start().is_json)
     return run_part<pb::RangeResponse>(call, x);
   auto read = read_of(call, x);
@@ -223,6 +225,29 @@ void serve_range(rpc& call, pb::RangeRequest& x) {
     reply_with_range(call, result);
   };
   call.ask(transaction{.success = {*read}}, then, how);
+}
+
+/// `etcdctl endpoint health` reads this key, and takes an answer or a refusal for health.
+/// Unlike in etcd, reads go on while the disks of a majority hang.
+bool is_probe(const pb::RangeRequest& x) {
+  return x.key() == "health" && x.range_end().empty() && !x.serializable();
+}
+
+} // namespace
+
+void serve_range(rpc& call, pb::RangeRequest& x) {
+  if (!is_probe(x))
+    return read_range(call, x);
+  // No limit counts the copy that waits.
+  x.DiscardUnknownFields();
+  when_healthy(call, [&call, x] { read_range(call, x); });
+}
+
+void deny_range(rpc& call, pb::RangeRequest& x) {
+  auto deny = [&call] { call.fail(error_of(store_error::denied)); };
+  if (is_probe(x))
+    return when_healthy(call, deny);
+  deny();
 }
 
 void serve_put(rpc& call, pb::PutRequest& x) {

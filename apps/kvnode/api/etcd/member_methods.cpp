@@ -270,7 +270,7 @@ void serve_status(rpc& call, pb::Empty&) {
     if (!status.trouble.empty())
       response.add_errors(on_one_line(status.trouble));
     else if (auto x = ailment_of(status, facts.reporters);
-             x && x->code == "trouble")
+             x && x->code != "no_leader" && x->code != "catching_up")
       response.add_errors(on_one_line(x->text));
     for (auto alarm : alarms_of(facts))
       response.add_errors("memberID:" + raft::to_string(status.id) + " alarm:"

@@ -6,6 +6,7 @@
 #include "kvnode/api/etcd/rpc.hpp"
 #include "kvnode/store/user_table.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -14,6 +15,8 @@ namespace kvnode::etcd {
 
 // key_methods.cpp
 void serve_range(rpc& call, pb::RangeRequest& x);
+/// For a client that may read no key.
+void deny_range(rpc& call, pb::RangeRequest& x);
 void serve_put(rpc& call, pb::PutRequest& x);
 void serve_delete(rpc& call, pb::DeleteRangeRequest& x);
 void serve_txn(rpc& call, pb::TxnRequest& x);
@@ -22,6 +25,11 @@ void serve_compact(rpc& call, pb::RevisionRequest& x);
 /// The result points into the request.
 /// @returns `nullopt`, and has failed the call, if the request is not valid.
 std::optional<read_keys> read_of(rpc& call, const pb::RangeRequest& x);
+
+// health_method.cpp
+
+/// Calls `then` when a majority has answered. Fails the call if writes hang.
+void when_healthy(rpc& call, std::function<void()> then);
 
 // range_stream.cpp
 std::unique_ptr<call> open_range_stream(rpc_start start);

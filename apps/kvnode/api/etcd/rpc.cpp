@@ -229,10 +229,6 @@ void rpc::ask_for_empty_lease(const store_request& request,
 void rpc::ask_as(const store_rights& client, const store_request& request,
                  receiver then, const request_options& how) {
   auto admitted = admit(start_.facts, client, request, how);
-  // `etcdctl endpoint health` takes the refusal of a read for the answer of a majority.
-  if (admitted.refusal == store_error::denied && !admitted.writes()
-      && how.mode.kind != raft::read_as::kind::local)
-    return catch_up([this] { fail(error_of(store_error::denied)); });
   if (admitted.refusal != store_error::none)
     return fail(error_of(admitted.refusal));
   send(std::move(admitted), std::move(then));

@@ -93,6 +93,13 @@ std::optional<ailment> ailment_of(const status& member,
   return result;
 }
 
+metric health_metric(const status& member, std::span<const reporter> more) {
+  return {"raft_healthy",
+          "1 if the member passes its health check.",
+          metric_kind::gauge,
+          {{{}, ailment_of(member, more) ? 0.0 : 1.0}}};
+}
+
 reporter reporter_of(const client_files& files) {
   auto add = [files](const status&, std::vector<finding>& to) {
     constexpr auto advice

@@ -18,6 +18,9 @@ bool awaits_its_vote(const status& x);
 std::optional<ailment> ailment_of(const status& member,
                                   std::span<const reporter> more = {});
 
+/// Returns `raft_healthy`, for a node with one group.
+metric health_metric(const status& member, std::span<const reporter> more);
+
 struct client_files;
 
 /// Reports changed tokens and certificates that cannot be used.

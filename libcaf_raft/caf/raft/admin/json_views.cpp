@@ -1,5 +1,6 @@
 #include "caf/raft/admin/json_views.hpp"
 
+#include "caf/raft/admin/health.hpp"
 #include "caf/raft/admin/json.hpp"
 
 #include <fmt/format.h>
@@ -193,6 +194,8 @@ json status_view(const raft::status& from, std::span<const reporter> more,
   result["machine_version"] = machine_version_view(from.machine_version);
   result["waiting_for"] = text_or_null(from.waiting_for);
   result["trouble"] = text_or_null(from.trouble);
+  auto verdict = ailment_of(from, more);
+  result["unhealthy"] = text_or_null(verdict ? verdict->text : "");
   result["leader_unreachable"] = from.symptoms.is_leader_unreachable;
   result["stages_us"] = stages_view(from);
   if (from.symptoms.outbox.has_sent)

@@ -104,6 +104,8 @@ void write_metrics(call_channel& to, const operations& of, status_map& found,
   for (auto& x : of.reporters)
     if (x.metrics)
       x.metrics(work->members, work->more);
+  if (!of.groups)
+    work->more.push_back(health_metric(work->members.front(), of.reporters));
   if (of.server_metrics)
     of.server_metrics(to.server().statistics, work->more);
   auto write = [work, &of, http = numbers_of(to.server())] {

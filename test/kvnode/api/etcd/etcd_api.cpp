@@ -386,6 +386,23 @@ TEST_CASE_FIXTURE(api_fixture, "a newcomer does not pass for a voter") {
   CHECK(told.find(R"("isLearner":true)") != told.npos);
 }
 
+TEST_CASE_FIXTURE(api_fixture, "status and probe tell that writes hang") {
+  status.cluster.value = 1;
+  status.leader.value = 2;
+  constexpr auto probe = R"({"key":"aGVhbHRo"})";
+  CHECK(post("kv/range", probe).starts_with("200 "));
+  CHECK(post("maintenance/status", "").find("errors") == std::string::npos);
+  SUBCASE("at its own disk") {
+    status.symptoms.log_waits = std::chrono::hours(1);
+  }
+  SUBCASE("at the disks of the others") {
+    status.symptoms.commit_waits = std::chrono::hours(1);
+  }
+  CHECK(post("kv/range", probe).starts_with("503 "));
+  CHECK(post("kv/range", R"({"key":"YQ=="})").starts_with("200 "));
+  CHECK(post("maintenance/status", "").find("errors") != std::string::npos);
+}
+
 TEST_CASE_FIXTURE(api_fixture, "an open call ends with its token") {
   token = "old";
   for (const auto* path :

@@ -281,7 +281,6 @@ TEST_CASE_FIXTURE(users_fixture,
     renew_channel();
     running = methods({.path = path, .certified_name = "probe"}, *channel);
     deliver(pb::Empty{});
-    channel->settle();
     return channel->end;
   };
   CHECK(code_of("/etcdserverpb.KV/Range") == grpc_code::permission_denied);
@@ -290,9 +289,10 @@ TEST_CASE_FIXTURE(users_fixture,
 
 // `etcdctl endpoint health` reads the key `health`, and counts a refusal as a success.
 TEST_CASE_FIXTURE(users_fixture,
-                  "only a member with a majority denies a read") {
+                  "only a member with a majority denies a probe") {
   facts->logins.by_certificate = true;
-  require_tokens({{"few", token_role::read, "a"}, {"none", token_role::none}});
+  require_tokens(
+    {{"few", token_role::read, {}, "a"}, {"none", token_role::none}});
   pb::RangeRequest probe;
   probe.set_key("health");
   const grpc_head clients[] = {{.token = token},
@@ -313,6 +313,9 @@ TEST_CASE_FIXTURE(users_fixture,
     };
     CHECK(code_with(raft::errc::none) == grpc_code::permission_denied);
     CHECK(code_with(raft::errc::no_leader) == grpc_code::unavailable);
+    status.symptoms.log_waits = std::chrono::hours(1);
+    CHECK(code_with(raft::errc::none) == grpc_code::unavailable);
+    status.symptoms.log_waits = {};
   }
 }
 
