@@ -323,6 +323,31 @@ TEST_CASE_FIXTURE(grpc_fixture, "the end of a connection cancels its calls") {
   CHECK(all.calls_of(3).ended == call_counts{{grpc_code::canceled, 1}});
 }
 
+TEST_CASE_FIXTURE(grpc_fixture,
+                  "a call that is given up at its deadline counts as failed") {
+  cfg.open_grpc = [](const grpc_head&, call_channel& to) {
+    to.count_as(3);
+    return std::make_unique<writing_call>(to);
+  };
+  auto& early = client.unary("a", {{"grpc-timeout", "2S"}});
+  auto& late = client.unary("b", {{"grpc-timeout", "2S"}});
+  carry();
+  wait(1s);
+  client.cancel(early);
+  carry();
+  wait(980ms);
+  SUBCASE("by a reset") {
+    client.cancel(late);
+    carry();
+  }
+  SUBCASE("by the end of its connection") {
+    session.end_input();
+  }
+  CHECK(all.calls_of(3).ended
+        == call_counts{{grpc_code::canceled, 1},
+                       {grpc_code::deadline_exceeded, 1}});
+}
+
 TEST_CASE_FIXTURE(grpc_fixture, "calls are counted by method, code and time") {
   cfg.open_grpc = [this](const grpc_head&, call_channel& to) {
     to.count_as(3);

@@ -247,13 +247,17 @@ void add_call_series(const http_statistics& server, metric_list& to) {
       continue;
     times.samples.push_back(
       times_of(labels, calls.time, calls.below.back(), calls.below));
-    failed_writes += x.may_write ? calls.ended[grpc_code::unavailable] : 0;
+    if (x.may_write)
+      failed_writes += calls.ended[grpc_code::unavailable]
+                       + calls.ended[grpc_code::deadline_exceeded];
   }
   for (auto* x : {&started, &ended, &times})
     if (!x->samples.empty())
       to.push_back(std::move(*x));
-  add_number(to, "etcd_server_proposals_failed_total",
-             "Writes by gRPC that have ended with Unavailable.", failed_writes);
+  add_number(
+    to, "etcd_server_proposals_failed_total",
+    "Writes by gRPC that have ended with Unavailable or DeadlineExceeded.",
+    failed_writes);
   add_number(to, "etcd_mvcc_range_total",
              "Calls of Range and RangeStream by gRPC.",
              by_method["Range"] + by_method["RangeStream"]);

@@ -25,7 +25,7 @@ constexpr auto timeout_grace = std::chrono::milliseconds(100);
 
 grpc_stream::~grpc_stream() {
   // Its connection has ended. The clock belongs to that, so the call counts without a time.
-  if (is_counted_)
+  if (is_counted_ && !is_end_counted_)
     session_.own_.grpc.count_end(method_, grpc_code::canceled, {});
 }
 
@@ -48,7 +48,8 @@ void grpc_stream::count_as(size_t method) {
 }
 
 void grpc_stream::count_end(grpc_code code) {
-  is_counted_ = false;
+  if (std::exchange(is_end_counted_, true))
+    return;
   session_.own_.grpc.count_end(method_, code, session_.owner_.now() - opened_);
 }
 
@@ -221,10 +222,12 @@ void grpc_stream::send_status(bool is_whole_answer) {
 
 // -- the end ------------------------------------------------------------------
 
-void grpc_stream::closed() {
-  if (!has_ended())
-    count_end(grpc_code::canceled);
-  http2_stream::closed();
+void grpc_stream::client_left() {
+  // A client gives up at its deadline, which began a little before ours.
+  auto has_timed_out = !is_waiting_for_events()
+                       && session_.owner_.now() + 2 * timeout_grace
+                            >= deadline_;
+  count_end(has_timed_out ? grpc_code::deadline_exceeded : grpc_code::canceled);
 }
 
 } // namespace caf::raft::admin

@@ -21,7 +21,7 @@ public:
   void open(const grpc_head& head, std::optional<timespan> timeout);
   void receive(std::string_view arrived) override;
   void end_input() override;
-  void closed() override;
+  void client_left() override;
 
   // -- call_channel -----------------------------------------------------------
 
@@ -57,8 +57,9 @@ private:
   /// Percent-encoded.
   std::string status_text_;
   grpc_code status_ = grpc_code::ok;
-  /// It counts as started, but not as ended.
+  /// It counts as started.
   bool is_counted_ = false;
+  bool is_end_counted_ = false;
   /// A complete message waits in `input_`.
   bool is_blocked_ = false;
   /// The client has finished sending, and the call has yet to hear that.

@@ -199,6 +199,8 @@ void http2_session::receive(std::string_view arrived) {
 
 void http2_session::end_input() {
   phase_ = phase_t::over;
+  for (auto& x : calls_.sites())
+    static_cast<http2_stream&>(*x).client_left();
 }
 
 bool http2_session::wants_input() const {

@@ -184,6 +184,7 @@ void http2_stream::stop_input() {
 }
 
 void http2_stream::closed() {
+  client_left();
   if (std::exchange(linger_by_, std::nullopt))
     --session_.lingering_streams_;
   count_input(0);

@@ -33,6 +33,11 @@ public:
   /// HTTP/2 has closed the stream.
   virtual void closed();
 
+  /// The stream or its connection has ended. The call may not have.
+  virtual void client_left() {
+    // nop
+  }
+
   /// Ends the stream if its client has stopped within a request, or reads nothing.
   void expire();
 
