@@ -169,7 +169,7 @@ groups:
         expr: >-
           kvnode_damaged == 1 or increase(kvnode_damage_found_total[1h]) > 0
             or increase(kvnode_repaired_values_total[1h]) > 0
-            or changes(kvnode_last_repair_timestamp_seconds[1h]) > 0
+            or (kvnode_last_repair_timestamp_seconds > 0) > time() - 3600
         labels:
           severity: warning
         annotations:
@@ -195,7 +195,10 @@ groups:
           summary: 'The archive of {{ $labels.instance }} lacks the newest writes.'
 
       - alert: KvnodeArchiveGap
-        expr: increase(kvnode_archive_gaps_total[1h]) > 0
+        # A member that was away finds its gap before the first scrape.
+        expr: >-
+          increase(kvnode_archive_gaps_total[1h]) > 0
+            or (kvnode_archive_gaps_total > 0 and time() - process_start_time_seconds < 3600)
         labels:
           severity: warning
         annotations:

@@ -541,3 +541,22 @@ tests:
               severity: warning
             exp_annotations:
               summary: 'a:1 will soon refuse connections.'
+
+  - name: A repair and a gap before the first scrape
+    interval: 1m
+    input_series:
+      - series: 'kvnode_last_repair_timestamp_seconds{job="kvnode",instance="a:1"}'
+        values: '_x120 7190+0x70'
+      - series: 'kvnode_archive_gaps_total{job="kvnode",instance="a:1"}'
+        values: '_x120 1+0x70'
+      - series: 'process_start_time_seconds{job="kvnode",instance="a:1"}'
+        values: '_x120 7190+0x70'
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 2h5m
+        exp_samples:
+          - labels: '{}'
+            value: 2
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 3h5m
+        exp_samples: []

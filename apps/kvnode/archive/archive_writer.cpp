@@ -147,7 +147,13 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
   for (auto& x : std::filesystem::directory_iterator{path_})
     if (x.path().filename().string().starts_with(unfinished_base))
       std::filesystem::remove(x);
+  auto had_base = !files_.bases.empty();
   files_ = list(path_);
+  if (had_base && files_.bases.empty()) {
+    ++counts_.gaps;
+    cfg_.say(raft::log_level::warning,
+             "the archive has lost its bases. It goes on with a new one");
+  }
   check_.reset();
   find_end(page.applied, now);
   read_log(files_, cluster_, next_ - 1, [this](const timed_entry& x) {

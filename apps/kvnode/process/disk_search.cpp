@@ -31,9 +31,10 @@ int64_t time_of_last_repair(const std::string& directory) {
   int64_t result = 0;
   std::error_code ignored;
   struct stat info {};
+  // By the mark: the time of the folder changes when the operator empties it.
   for (auto& x : std::filesystem::directory_iterator{directory, ignored})
     if (x.path().filename().string().starts_with("damaged-")
-        && stat(x.path().c_str(), &info) == 0)
+        && stat((x.path() / "DAMAGED").c_str(), &info) == 0)
       result = std::max<int64_t>(result, info.st_mtime);
   return result;
 }

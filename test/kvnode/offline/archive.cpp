@@ -438,6 +438,11 @@ TEST_CASE_FIXTURE(archived_member, "a file that is lost leads to a new base") {
     now += 3s;
     archive();
   }
+  SUBCASE("all of them") {
+    fs::remove_all(files().bases.back().path.parent_path());
+    now += 3s;
+    archive();
+  }
   SUBCASE("the open segment") {
     fs::resize_file(files().segments.back().path, 5);
   }
