@@ -472,3 +472,21 @@ TEST_CASE("a restore may take longer than other requests") {
   CHECK(contains(x.kvctl({"catalog", "restore", "saved", "--replace"}),
                  "restored: 1"));
 }
+
+namespace {
+
+struct unsaved : counter {
+  static constexpr bool snapshots = false;
+};
+
+} // namespace
+
+TEST_CASE("the audit log calls no backup done that has left out a group") {
+  application x;
+  x.start();
+  auto other = x.nodes[0]->spawn_group<unsaved>(x.timing, raft::group_id{2});
+  REQUIRE(raft::ask(other.value(), add{1}));
+  auto client = x.serve({});
+  client.get("/catalog/backup");
+  await("the line", [&] { return x.has_logged("groups left out: 1"); });
+}

@@ -73,6 +73,9 @@ public:
   /// Returns whether all bytes were read.
   bool has_ended() const;
 
+  /// Returns how many groups the backup lacks so far. Their parts give the reasons.
+  size_t left_out() const;
+
   struct buffer;
 
 private:

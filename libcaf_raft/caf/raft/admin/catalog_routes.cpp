@@ -163,10 +163,12 @@ result_of<json> resume_messages(const catalog_call& x) {
 class backup_call : public call {
 public:
   backup_call(call_channel& to, actor_system& sys, const running_groups& of,
-              std::function<bool()> is_allowed)
+              std::function<bool()> is_allowed,
+              std::shared_ptr<audit_entry> audit)
     : to_(to),
       source_(sys, of),
-      is_allowed_(std::move(is_allowed)) {
+      is_allowed_(std::move(is_allowed)),
+      audit_(std::move(audit)) {
     // nop
   }
 
@@ -187,10 +189,12 @@ public:
         to_.begin_stream("application/octet-stream");
       to_.send(*piece);
     }
-    if (source_.has_ended())
-      to_.finish(grpc_code::ok, {});
-    else
-      to_.set_alarm(std::chrono::milliseconds(5));
+    if (!source_.has_ended())
+      return to_.set_alarm(std::chrono::milliseconds(5));
+    if (auto count = source_.left_out())
+      audit_->end(audit_outcome::failed,
+                  fmt::format("groups left out: {}", count));
+    to_.finish(grpc_code::ok, {});
   }
 
   void on_room() override {
@@ -213,6 +217,7 @@ private:
   in_backup::stream source_;
   /// Null without tokens.
   std::function<bool()> is_allowed_;
+  std::shared_ptr<audit_entry> audit_;
   bool has_begun_ = false;
 };
 
@@ -226,11 +231,11 @@ plan backup_route(const groups_ptr& of, const routed_request& x) {
       return file->has(token);
     };
   plan result;
-  result.open = [of, is_allowed,
-                 &sys = any->member.home_system()](call_channel& to) {
-    return std::make_unique<backup_call>(to, sys, *of, is_allowed);
-  };
   result.audit = audit_action("take a backup");
+  result.open = [of, is_allowed, audit = result.audit,
+                 &sys = any->member.home_system()](call_channel& to) {
+    return std::make_unique<backup_call>(to, sys, *of, is_allowed, audit);
+  };
   result.may_be_large = true;
   return result;
 }

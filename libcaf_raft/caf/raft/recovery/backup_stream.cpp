@@ -5,6 +5,7 @@
 
 #include <condition_variable>
 #include <mutex>
+#include <set>
 
 namespace caf::raft::in_backup {
 
@@ -15,6 +16,7 @@ struct stream::buffer {
   std::string unread;
   /// Set when no more bytes follow.
   std::optional<result_of<done>> end;
+  std::set<group_id> left_out;
   /// Only the reader uses it.
   receiver_of<stop> source;
 };
@@ -246,6 +248,10 @@ private:
   void write(const part& x) {
     versions_[x.group.id] = x.group.problem.empty() ? x.group.state.version : 0;
     last_progress_ = now(self);
+    if (!x.group.problem.empty()) {
+      std::lock_guard guard{to_->mutex};
+      to_->left_out.insert(x.group.id);
+    }
     pass_on(file_.add(x));
   }
 
@@ -301,6 +307,11 @@ result_of<std::string> stream::read(timespan patience) {
   if (x.end && !*x.end)
     return x.end->error();
   return std::exchange(x.unread, {});
+}
+
+size_t stream::left_out() const {
+  std::lock_guard guard{buffer_->mutex};
+  return buffer_->left_out.size();
 }
 
 bool stream::has_ended() const {
