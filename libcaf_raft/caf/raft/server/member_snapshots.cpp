@@ -133,7 +133,10 @@ void member_snapshots::on(const request_snapshot& msg, time_point now) {
 void member_snapshots::repair(const damage_found& msg, time_point now) {
   if (damage_ || now < ignores_damage_until_)
     return;
-  env_.say.error("taking a snapshot to replace damaged data: " + msg.why.text);
+  // The rest advises to empty a member that cannot start.
+  auto found = msg.why.text.substr(0,
+                                   msg.why.text.find(". Nothing was changed"));
+  env_.say.error("taking a snapshot to replace damaged data: " + found);
   damage_ = msg;
   replaces_log_ = replaces_log_ || msg.first;
   take_if_due(now);
