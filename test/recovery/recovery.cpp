@@ -172,6 +172,9 @@ TEST_CASE("a new cluster replaces no data, and a failure leaves none") {
     }
   };
   CHECK(!found_cluster(cfg, {{one, std::make_shared<without_snapshots>()}}));
+  auto mistyped = cfg;
+  mistyped.members.push_back(cfg.members.front());
+  CHECK(!found_cluster(mistyped, {{one, make_store()}}));
   CHECK(!stopped_member::open(directory.path));
   auto first = found_cluster(cfg, {{one, make_store()}}).value();
   CHECK(!found_cluster(cfg, {{one, make_store()}}));

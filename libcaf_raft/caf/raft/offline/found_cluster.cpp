@@ -14,6 +14,7 @@
 
 #include <filesystem>
 #include <random>
+#include <set>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -114,6 +115,11 @@ found_cluster_as(cluster_id id, const first_member& cfg,
     return failure{errc::invalid_argument,
                    fmt::format("member {} is not in the list", cfg.id.value)};
   return storage::guarded([&]() -> result_of<founded_cluster> {
+    std::set<std::string> seen;
+    for (auto& x : cfg.members)
+      if (!x.empty() && !seen.insert(*parse_address(x)).second)
+        return failure{errc::invalid_argument,
+                       fmt::format("the list of members contains {} twice", x)};
     founded_cluster result{id, *first_entry(cfg), {}};
     auto locked = storage::directory::open(cfg.data_dir);
     path directory = locked.path();
