@@ -133,6 +133,29 @@ TEST_CASE("a remote client uses the group as long as one member is reachable") {
   CHECK(it.write(10s) == errc::none);
 }
 
+TEST_CASE("a remote client passes over a follower whose disk is full") {
+  remote_cluster it{cluster_settings{}};
+  CHECK(it.write(10s) == errc::none);
+  // So the client has only followers to choose from.
+  auto leader = it.sim.leader();
+  it.remote.silence(leader);
+  for (auto id : it.sim.ids()) {
+    if (id == leader)
+      continue;
+    it.sim.fill_disk(id, 0);
+    for (auto i = 0; i < 2; ++i) {
+      it.sim.submit(leader, group_id{1}, request_kind::command,
+                    to_bytes("put a c"), 1s, [](auto&) {});
+      it.sim.run_for(5s);
+    }
+    // It takes the member that answers its probe first, which varies.
+    for (auto i = 0; i < 8; ++i)
+      CHECK(it.write(10s) == errc::none);
+    it.sim.clear_disk(id);
+    it.sim.run_for(10s);
+  }
+}
+
 TEST_CASE("a command that no member has got is not done") {
   remote_cluster it{cluster_settings{}};
   CHECK(it.write(10s) == errc::none);

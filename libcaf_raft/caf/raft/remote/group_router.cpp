@@ -26,6 +26,9 @@ remote_answer probe_answer(status& x) {
   // This makes clients turn to other members.
   if (x.symptoms.is_machine_stuck)
     versions.problem = machine_is_stuck_text;
+  // A leader with a full disk hands over if another member is better off.
+  else if (!x.trouble.empty() && !result.leads)
+    versions.problem = x.trouble;
   if (!versions.problem.empty()
       || (result.leads
           && (versions.newest > 1 || !versions.held_up_by.empty())))

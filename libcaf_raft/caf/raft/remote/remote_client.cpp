@@ -197,7 +197,7 @@ public:
         continue;
       }
       if (x.code == errc::no_leader || x.code == errc::removed
-          || x.code == errc::machine_failed)
+          || x.code == errc::machine_failed || x.code == errc::no_space)
         probes_.doubt_leader();
       else if (x.code == errc::none && is_write(x.kind)
                && term_t{x.term} == term_)
