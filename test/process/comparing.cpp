@@ -112,6 +112,9 @@ TEST_CASE("a recovery does not use a member that has stopped as diverged") {
   make_last_member_diverge(servers);
   restart_with(servers, {"--repair=off", "--compare-every=100"});
   REQUIRE(servers.process(3).wait(seconds(60)));
+  servers.start(3);
+  REQUIRE(servers.process(3).wait(seconds(60)));
+  CHECK(has_text(servers.log_of(3), "this member has diverged"));
   servers.kill_all();
   temporary_directory place;
   command recover{.args = {KVNODE_PATH, "recover", "--dry-run",

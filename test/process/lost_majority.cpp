@@ -191,6 +191,10 @@ TEST_CASE("members that have all set their files aside recover from them") {
   follow_instructions(servers, done.text);
   await_voters(servers, 2, 3);
   CHECK(read_until_answered(servers, 3, "a").body == "1");
+  // The second write follows the end of the change, so member 2 has stored that.
+  for (const auto* key : {"b", "c"})
+    write_until_done(servers, key, "1");
+  read_until_answered(servers, 2, "c");
   // The folders are of the former cluster now.
   servers.kill_all();
   auto line = "kvnode recover " + servers.data_dir(2);

@@ -223,11 +223,7 @@ bool operator_agrees() {
 }
 
 int recover_from(const recover_options& xs) {
-  auto examined = raft::offline::examine_with(
-    with_repair_folders(xs.directories), xs.lost, inspect_survivor);
-  if (examined || examined.error().code == raft::errc::invalid_argument)
-    refuse_to_pass_over(xs.directories, examined ? &*examined : nullptr);
-  auto from = std::move(examined).value();
+  auto from = examine_with_folders(xs.directories, xs.lost).value();
   auto& first = xs.directories.front();
   if (auto home = home_of(first); !equivalent(home, first))
     return complain(fmt::format(

@@ -17,6 +17,10 @@ namespace kvnode {
 
 namespace {
 
+bool is_of_recovery(const std::filesystem::path& folder) {
+  return folder.filename().string().starts_with("before-recovery-");
+}
+
 bool is_of_repair(const std::filesystem::path& folder) {
   return folder.filename().string().starts_with("damaged-");
 }
@@ -27,9 +31,8 @@ std::vector<std::string> folders_in(const std::string& directory,
   std::vector<std::string> result;
   std::error_code ignored;
   for (auto& x : std::filesystem::directory_iterator{directory, ignored})
-    if ((is_of_repair(x)
-         || x.path().filename().string().starts_with("before-recovery-"))
-        && x.is_directory(ignored) && std::ranges::none_of(used, [&](auto& y) {
+    if ((is_of_repair(x) || is_of_recovery(x)) && x.is_directory(ignored)
+        && std::ranges::none_of(used, [&](auto& y) {
              return std::filesystem::equivalent(x.path(), y, ignored);
            }))
       result.push_back(x.path());
@@ -43,6 +46,7 @@ struct directory_end {
   raft::entry_id last{};
   /// A store can be made of it.
   bool is_usable = false;
+  raft::wall_time last_write{};
   /// Why it cannot be read; empty if it can.
   std::string problem{};
 };
@@ -58,7 +62,8 @@ directory_end end_of_directory(const std::string& directory) {
   auto& group = member.groups.front();
   return {member.cluster, group.last,
           group.last.index
-            && raft::offline::usable_copy(member, group.group) != nullptr};
+            && raft::offline::usable_copy(member, group.group) != nullptr,
+          member.last_write};
 }
 
 } // namespace
@@ -78,6 +83,10 @@ unused_folders(const std::vector<std::string>& directories) {
   return result;
 }
 
+namespace {
+
+/// Adds the folders `damaged-N` of the same cluster that go further than the usable data of
+/// their directory.
 std::vector<std::string>
 with_repair_folders(const std::vector<std::string>& named) {
   if (std::ranges::none_of(unused_folders(named), is_of_repair))
@@ -114,6 +123,9 @@ with_repair_folders(const std::vector<std::string>& named) {
   return result;
 }
 
+/// Throws if a directory without usable data has a folder that goes further than the data
+/// which a recovery would keep.
+/// @param found Null if it has found no data.
 void refuse_to_pass_over(const std::vector<std::string>& named,
                          const raft::offline::examination* found) {
   auto kept = found ? found->found.groups.front().kept.last.index
@@ -122,18 +134,43 @@ void refuse_to_pass_over(const std::vector<std::string>& named,
     auto folders = folders_in(directory, found ? found->directories : named);
     if (folders.empty() || end_of_directory(directory).is_usable)
       continue;
-    // A recovery or a restore raises the revisions, so these compare across clusters.
+    // A restore that has yielded to another one may have higher revisions than their cluster.
+    raft::wall_time used_until{};
+    for (auto& x : folders_in(directory, folders))
+      used_until = std::max(used_until, end_of_directory(x).last_write);
     for (auto& x : folders)
-      if (auto end = end_of_directory(x);
-          end.is_usable && end.last.index > kept)
+      if (auto end = end_of_directory(x); end.is_usable && end.last.index > kept
+                                          && end.last_write >= used_until)
         throw std::runtime_error{fmt::format(
           "{} has newer data, up to revision {} of cluster {}. Add it as the "
-          "last "
-          "argument, and leave out the directories of other clusters. To do "
-          "without "
-          "it, move it out of {}",
+          "last argument, and leave out the directories of other clusters. To "
+          "do without it, move it out of {}",
           x, end.last.index.value, to_string(end.cluster), directory)};
   }
+}
+
+} // namespace
+
+raft::result_of<raft::offline::examination>
+examine_with_folders(const std::vector<std::string>& named,
+                     const std::set<raft::server_id>& lost) {
+  auto goes_back = std::ranges::any_of(named, [](auto& x) {
+    return is_of_recovery(std::filesystem::weakly_canonical(x));
+  });
+  auto inspect = [goes_back](raft::offline::stopped_member& x) {
+    inspect_survivor(x);
+    // It has joined the next cluster, but has received nothing from it.
+    if (goes_back && x.damage.empty()
+        && std::ranges::none_of(x.groups, [](auto& y) {
+             return static_cast<bool>(y.last.index);
+           }))
+      x.cluster = {};
+  };
+  auto result = raft::offline::examine_with(with_repair_folders(named), lost,
+                                            inspect);
+  if (result || result.error().code == raft::errc::invalid_argument)
+    refuse_to_pass_over(named, result ? &*result : nullptr);
+  return result;
 }
 
 } // namespace kvnode

@@ -6,6 +6,7 @@
 #include <caf/raft/recovery.hpp>
 
 #include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,16 +22,10 @@ std::filesystem::path home_of(const std::string& directory);
 std::vector<std::string>
 unused_folders(const std::vector<std::string>& directories);
 
-/// Adds the folders `damaged-N` of the same cluster that go further than the usable data of
-/// their directory.
-/// @throws std::runtime_error if only the operator can tell which cluster is meant.
-std::vector<std::string>
-with_repair_folders(const std::vector<std::string>& named);
-
-/// Throws if a directory without usable data has a folder that goes further than the data
-/// which a recovery would keep.
-/// @param found Null if it has found no data.
-void refuse_to_pass_over(const std::vector<std::string>& named,
-                         const raft::offline::examination* found);
+/// Examines the named directories for a recovery, and their folders that go further.
+/// @throws std::runtime_error if only the operator can tell which data is meant.
+raft::result_of<raft::offline::examination>
+examine_with_folders(const std::vector<std::string>& named,
+                     const std::set<raft::server_id>& lost);
 
 } // namespace kvnode

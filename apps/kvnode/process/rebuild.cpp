@@ -16,7 +16,9 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <mutex>
+#include <stdexcept>
 #include <system_error>
 
 namespace kvnode {
@@ -89,12 +91,27 @@ std::vector<char*> pointers_to(std::vector<std::string>& xs) {
   exit_with_failure();
 }
 
+/// Without a repair, the member would serve its wrong state, or keep the mark on a right one.
+void refuse_diverged(const std::string& directory) {
+  auto mark = directory + "/DAMAGED";
+  std::string reason;
+  std::getline(std::ifstream{mark}, reason);
+  if (reason.ends_with(diverged_reason))
+    throw std::runtime_error{"this member has diverged: " + reason
+                             + ". Start it with --repair on, to get the data "
+                               "from the others. If you know that its files "
+                               "are right, remove "
+                             + mark};
+}
+
 } // namespace
 
 void prepare_rebuild(const raft::node_settings& node,
                      const std::vector<std::string>& args) {
   auto& plan = plan_of_restart();
   std::error_code ignored;
+  if (!node.repair)
+    refuse_diverged(node.data_dir);
   plan.directory = node.data_dir;
   plan.repairs = node.repair;
   plan.program = std::filesystem::read_symlink("/proc/self/exe", ignored);

@@ -11,6 +11,7 @@ namespace kvnode {
 
 /// Notes how this process can start again. Call it before other threads start.
 /// @param args The arguments without the program's name.
+/// @throws std::runtime_error if the member has diverged, and `--repair` is off.
 void prepare_rebuild(const caf::raft::node_settings& node,
                      const std::vector<std::string>& args);
 
