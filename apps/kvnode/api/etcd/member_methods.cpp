@@ -109,7 +109,16 @@ void with_members(rpc& call, const members_handler& then) {
 
 void list_members(rpc& call) {
   with_members(call, [&call](auto& all, auto& store) {
-    call.reply(list_of_members(call, all, store));
+    auto list = list_of_members(call, all, store);
+    // Go's client replaces its endpoints by those of the named voters, even by none.
+    auto is_named_voter = [](auto& x) {
+      return !x.islearner() && !x.name().empty();
+    };
+    if (is_learner(all, call.start().facts.member) && !list.members().empty()
+        && std::ranges::none_of(list.members(), is_named_voter))
+      return call.fail({grpc_code::unavailable,
+                        "this member does not know how to reach any voter"});
+    call.reply(list);
   });
 }
 

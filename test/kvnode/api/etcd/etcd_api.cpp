@@ -266,6 +266,21 @@ TEST_CASE_FIXTURE(api_fixture, "members and status need no leader") {
   CHECK(list.find("peerURLs") == list.npos);
 }
 
+TEST_CASE_FIXTURE(api_fixture,
+                  "a list of members without a named voter is refused") {
+  facts->name = "two";
+  raft::configuration all{{{raft::server_id{1}, "a:2", {}}},
+                          {raft::server_id{1}}};
+  SUBCASE("at a member that was removed, or is not listed yet") {
+    // nop
+  }
+  SUBCASE("at a learner") {
+    all.members.push_back({facts->member, "b:2", {}});
+  }
+  status.members.value = std::make_shared<raft::configuration>(all);
+  CHECK(post("cluster/member/list", "").starts_with("503 "));
+}
+
 TEST_CASE_FIXTURE(api_fixture, "a call of gRPC gets one message and a status") {
   open("/etcdserverpb.KV/Nothing");
   CHECK(running == nullptr);
