@@ -359,13 +359,29 @@ TEST_CASE_FIXTURE(changed<two_connections>,
   auto a = connect();
   auto b = connect();
   await_connections(2);
-  for (int i = 0; i < 3; ++i) {
+  for (auto& first : {request("GET", "/kv/a"), request("GET", "/health"),
+                      std::string{"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"}}) {
     auto refused = connect();
+    refused.send(first);
     auto answer = refused.rest();
     CHECK(is(answer, 503));
     CHECK(answer.find("Retry-After: ") != std::string::npos);
   }
   CHECK(is(a.ask(request("GET", "/health?live")), 200));
+}
+
+TEST_CASE_FIXTURE(changed<two_connections>,
+                  "a probe is answered beyond the limit of connections") {
+  auto a = connect();
+  auto b = connect();
+  await_connections(2);
+  for (auto* path : {"/livez", "/metrics", "/_api/livez"}) {
+    auto probe = connect();
+    probe.send(request("GET", path) + request("GET", path));
+    auto answers = probe.rest();
+    CHECK(is(answers, 200));
+    CHECK(answers.find("HTTP/1.1 ", 1) == answers.npos);
+  }
 }
 
 TEST_CASE_FIXTURE(changed<two_connections>,

@@ -187,6 +187,29 @@ TEST_CASE_FIXTURE(session_fixture,
 }
 
 TEST_CASE_FIXTURE(session_fixture,
+                  "a connection beyond the limit gets 503 unless it probes") {
+  session.serve_only_probe();
+  SUBCASE("it sends only a part of a request") {
+    receive("GET /livez");
+    CHECK(take().empty());
+    wait(cfg.linger);
+  }
+  SUBCASE("it is silent") {
+    CHECK(take().empty());
+    wait(cfg.linger);
+  }
+  SUBCASE("it announces a body") {
+    receive("GET /livez HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n");
+  }
+  SUBCASE("it asks for something else") {
+    receive(get("/kv/livez"));
+  }
+  CHECK(is(take(), 503));
+  CHECK(asked.empty());
+  CHECK(session.is_lingering());
+}
+
+TEST_CASE_FIXTURE(session_fixture,
                   "nothing follows the answer that closes a connection") {
   session.refuse(error_answer(503, "overloaded", "too many connections"));
   session.refuse(bad_request("this port accepts only https"));

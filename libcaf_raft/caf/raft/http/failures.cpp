@@ -108,6 +108,10 @@ http_answer refusal_for_stranger() {
                       "a request of this size needs a token");
 }
 
+http_answer refusal_for_connections() {
+  return error_answer(503, "overloaded", "too many connections");
+}
+
 http_answer refusal_for_delay() {
   return error_answer(408, "timeout", "the request did not arrive in time");
 }

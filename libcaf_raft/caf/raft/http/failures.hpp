@@ -26,6 +26,9 @@ http_answer refusal_for_memory();
 /// The answer to a large request without a token, at a route that needs none.
 http_answer refusal_for_stranger();
 
+/// The answer to a connection beyond the limit.
+http_answer refusal_for_connections();
+
 /// The answer to a request that arrives too slowly.
 http_answer refusal_for_delay();
 

@@ -18,8 +18,8 @@ namespace {
 /// How many connections are accepted before others are served.
 constexpr int max_accepted = 64;
 
-/// How many connections beyond the limit are answered with 503; others are
-/// dropped.
+/// How many connections beyond the limit get 503 or the answer to a probe;
+/// others are dropped.
 constexpr size_t max_refusals = 64;
 
 /// When no more files can be opened: how long clients wait until the next
@@ -118,16 +118,16 @@ void http_acceptor::serve(tcp_socket socket) {
   auto limit = home_.settings().max_connections;
   if (open >= limit + max_refusals)
     return;
-  auto refuse = open >= limit;
+  auto is_beyond_limit = open >= limit;
   auto& to = choose();
   ++to.tally().connections;
   auto number = ++last_number_;
   if (&to == &home_)
-    return to.add(number, std::move(socket), refuse);
+    return to.add(number, std::move(socket), is_beyond_limit);
   // A task must be copyable.
   auto shared = std::make_shared<tcp_socket>(std::move(socket));
-  to.post([&to, number, shared, refuse] {
-    to.add(number, std::move(*shared), refuse);
+  to.post([&to, number, shared, is_beyond_limit] {
+    to.add(number, std::move(*shared), is_beyond_limit);
   });
 }
 

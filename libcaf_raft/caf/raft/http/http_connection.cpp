@@ -27,11 +27,16 @@ http_connection::~http_connection() {
   is_changed = true;
 }
 
-void http_connection::refuse(const http_answer& answer) {
+void http_connection::serve_only_probe() {
+  only_http_1().serve_only_probe();
+}
+
+/// Rules HTTP/2 out.
+http_session& http_connection::only_http_1() {
   preface_size_.reset();
   if (!is_closed())
     stream_->prefer_http_1();
-  http_.refuse(answer);
+  return http_;
 }
 
 // -- events -------------------------------------------------------------------
@@ -69,7 +74,7 @@ size_t http_connection::receive() {
   if (reading_ == state::ended)
     session_->end_input();
   else if (reading_ == state::not_encrypted)
-    refuse(bad_request("this port accepts only https"));
+    only_http_1().refuse(bad_request("this port accepts only https"));
   else if (reading_ == state::broken)
     close();
   return result.bytes;

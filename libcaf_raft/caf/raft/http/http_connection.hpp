@@ -37,8 +37,8 @@ public:
     return session_->calls();
   }
 
-  /// Answers with this error whatever the client sends, and closes.
-  void refuse(const http_answer& answer);
+  /// For a connection beyond the limit; see `http_session::serve_only_probe`.
+  void serve_only_probe();
 
   /// @param arrived All that was read so far.
   void begin_http2(std::string_view arrived);
@@ -82,6 +82,7 @@ private:
   std::string client_address() const override;
   connection_facts facts_of_connection() const override;
 
+  http_session& only_http_1();
   size_t receive();
   void choose_protocol(std::string_view arrived);
   void send(size_t most);

@@ -14,6 +14,14 @@ namespace {
 /// of the limit for waiting input. The rest stays for ordinary clients.
 constexpr size_t large_header_bytes = 16 << 10;
 
+/// Not `/health`: a load balancer should send new clients elsewhere.
+bool is_probe(const http_request& x) {
+  auto path = x.target.substr(0, x.target.find('?'));
+  path = below_api(path).value_or(path);
+  return (x.method == http_method::get || x.method == http_method::head)
+         && (path == "/livez" || path == "/metrics");
+}
+
 } // namespace
 
 http_session::http_session(const http_settings& cfg, http_statistics& all,
@@ -85,6 +93,10 @@ size_t http_session::take_requests(std::string_view from) {
   while (!rest.empty() && may_take_more()) {
     auto [state, consumed] = parser_.feed(rest);
     rest.remove_prefix(consumed);
+    if (is_beyond_limit() && !may_be_probe(state)) {
+      refuse(refusal_for_connections());
+      break;
+    }
     if (state == http_parser::state_t::incomplete) {
       is_beginning_ = true;
       check_header();
@@ -105,7 +117,8 @@ size_t http_session::take_requests(std::string_view from) {
         break;
       }
       // `receive` cannot mark an answer that is written at once.
-      if (all_.is_stopping && rest.empty() && todo.answer)
+      if (is_beyond_limit()
+          || (all_.is_stopping && rest.empty() && todo.answer))
         request.keep_alive = false;
       begin(request, todo);
       parser_.next();
@@ -114,6 +127,16 @@ size_t http_session::take_requests(std::string_view from) {
   if (phase_ != phase_t::open)
     return from.size();
   return from.size() - rest.size();
+}
+
+bool http_session::is_beyond_limit() const {
+  return probe_by_ != time_point::max();
+}
+
+bool http_session::may_be_probe(http_parser::state_t state) const {
+  if (state == http_parser::state_t::incomplete)
+    return !parser_.has_header();
+  return state != http_parser::state_t::broken && is_probe(parser_.request());
 }
 
 /// Whether a request has to wait for the answers to all earlier ones. A read
@@ -323,6 +346,7 @@ time_point http_session::end_turn() {
     holds_request_ = false;
     waiting_.clear();
     parser_.next();
+    probe_by_ = time_point::max();
   }
   waiting_share_.set(waiting_bytes());
   auto held = holds_request_ ? parser_.request().body.size() : 0;
@@ -347,13 +371,15 @@ time_point http_session::end_turn() {
     // They go on in the next turn.
     return now;
   return std::min({for_calls, receive_by_, resume_by_, idle_by_, stall_by_,
-                   push_by_, linger_by_});
+                   push_by_, probe_by_, linger_by_});
 }
 
 void http_session::expire() {
   auto now = owner_.now();
   if (calls_)
     calls_->expire();
+  if (probe_by_ <= now)
+    refuse(refusal_for_connections());
   if (std::min(receive_by_, resume_by_) <= now)
     refuse(refusal_for_delay());
   if (idle_by_ <= now)
@@ -366,6 +392,10 @@ void http_session::expire() {
 }
 
 // -- the end ------------------------------------------------------------------
+
+void http_session::serve_only_probe() {
+  probe_by_ = owner_.now() + cfg_.linger;
+}
 
 void http_session::finish() {
   if (phase_ == phase_t::open && is_receiving()) {

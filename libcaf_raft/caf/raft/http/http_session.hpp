@@ -62,6 +62,10 @@ public:
   /// nothing if the connection is closing already.
   void refuse(const http_answer& answer);
 
+  /// For a connection beyond the limit. Answers one request for the liveness or the
+  /// metrics, which matter most then. Refuses anything else, and silence.
+  void serve_only_probe();
+
   /// Requests beyond our limits, and those that still wait for earlier answers,
   /// get no answer: the last one has `Connection: close`, which tells the client
   /// that later requests were not processed (RFC 9112, 9.6).
@@ -76,6 +80,8 @@ private:
   bool wants_waiting() const;
   void take_waiting();
   size_t take_requests(std::string_view from);
+  bool is_beyond_limit() const;
+  bool may_be_probe(http_parser::state_t state) const;
   bool must_wait(const plan& todo) const;
   void take_held();
   bool may_take_more() const;
@@ -141,6 +147,8 @@ private:
   time_point stall_by_ = time_point::max();
   /// The same while it sends more requests than we accept.
   time_point push_by_ = time_point::max();
+  /// For the probe of a connection beyond the limit.
+  time_point probe_by_ = time_point::max();
   /// For the client to close the connection after us.
   time_point linger_by_ = time_point::max();
 

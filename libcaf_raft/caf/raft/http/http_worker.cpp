@@ -113,10 +113,11 @@ void http_worker::serve_changed() {
 
 // -- connections --------------------------------------------------------------
 
-void http_worker::add(uint64_t number, tcp_socket socket, bool refuse) {
+void http_worker::add(uint64_t number, tcp_socket socket,
+                      bool is_beyond_limit) {
   auto& added = serve(number, env_.cfg.open_stream(std::move(socket)));
-  if (refuse)
-    added.refuse(error_answer(503, "overloaded", "too many connections"));
+  if (is_beyond_limit)
+    added.serve_only_probe();
 }
 
 http_connection& http_worker::serve(uint64_t number,

@@ -122,8 +122,7 @@ public:
   void turn(bool waits);
 
   /// Serves a new connection, which the tally counts already.
-  /// @param refuse Whether to answer only that there are too many.
-  void add(uint64_t number, tcp_socket socket, bool refuse);
+  void add(uint64_t number, tcp_socket socket, bool is_beyond_limit);
 
   /// Answers the requests that have arrived, accepts no others, and ends the
   /// connections. If called again: at once.
