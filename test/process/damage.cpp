@@ -266,6 +266,25 @@ TEST_CASE("a member that has the only copy mends its log and its journal") {
   }
 }
 
+TEST_CASE("a lone member starts with a snapshot that is ahead of its term") {
+  cluster servers{{.members = 1}};
+  auto saved = servers.data_dir(1) + "-saved";
+  for (std::string value : {"old", "newer", "newest"}) {
+    servers.start(1);
+    await_newest_version(servers);
+    write_until_done(servers, "a", value);
+    if (value != "old")
+      CHECK(servers.client(1).post("/snapshot", "").status == 200);
+    servers.stop(1);
+    if (value == "old")
+      fs::copy(servers.data_dir(1), saved, fs::copy_options::recursive);
+  }
+  fs::copy(saved, servers.data_dir(1),
+           fs::copy_options::recursive | fs::copy_options::overwrite_existing);
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "newest");
+}
+
 TEST_CASE("a member that has the only copy starts without covered entries") {
   cluster servers{{.members = 1, .args = arguments({"--journal", "off"})}};
   servers.start(1);

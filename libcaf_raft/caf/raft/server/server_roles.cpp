@@ -50,10 +50,12 @@ void server_state::begin() {
   first->newest = state.log.newest_configuration();
   first->committed = state.log.configuration_at(state.commit_index);
   on(members_known{first->newest, first->committed, {}});
+  // A snapshot may have reached the disk before the term of its sender.
+  auto term = std::max(state.term, state.log.last().term);
   if (is_alone(state))
-    start_role({first, core::role_kind::candidate, state.term + 1});
+    start_role({first, core::role_kind::candidate, term + 1});
   else
-    start_role({first, core::role_kind::follower, state.term});
+    start_role({first, core::role_kind::follower, term});
 }
 
 /// Returns this member's priority if it could be elected and serve clients at
