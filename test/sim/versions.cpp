@@ -344,6 +344,26 @@ TEST_CASE_FIXTURE(programs, "a member that cannot follow says so, and waits") {
   CHECK(read(third) == "9");
 }
 
+TEST_CASE_FIXTURE(programs, "a new member that cannot follow gets no vote") {
+  run<new_program>(all);
+  CHECK(write(first, add{1}) == "2");
+  lead(first);
+  server_id fourth{4};
+  sim.add_member(fourth);
+  run<old_program>({fourth});
+  CHECK(change_at(sim, first,
+                  {.kind = change_kind::add,
+                   .members = {{fourth, sim_cluster::address(fourth)}}})
+        == errc::none);
+  auto voters = [&] { return status_at(sim, first).members.value->voters; };
+  CHECK(voters() == all);
+  CHECK(finding_at(first, "member_outdated") == std::vector{fourth});
+  lead(second);
+  CHECK(voters() == all);
+  run<new_program>({fourth});
+  CHECK(voters().size() == 4);
+}
+
 TEST_CASE("balance gives no leadership to a member that cannot follow") {
   programs x{4};
   auto cfg = x.sim.usual_settings();

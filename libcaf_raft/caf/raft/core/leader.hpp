@@ -131,6 +131,8 @@ struct leader {
   bool has_node_heartbeats = false;
   /// As in `joined_members`.
   std::optional<index_t> recorded;
+  /// These members store entries, but their programs are too old to apply them.
+  std::vector<member_identity> left_behind;
 };
 
 /// Starts a leadership: probes all members after our last entry, and appends a

@@ -122,6 +122,12 @@ result_of<change_begun> begin_change(const leader& self, const change& request,
 
 namespace {
 
+bool is_left_behind(const leader& self, server_id id) {
+  return std::ranges::any_of(self.left_behind, [&](const member_identity& x) {
+    return x.id == id && names(self.state.members(), x);
+  });
+}
+
 /// Records the new incarnation of an unformed learner. An unformed voter has
 /// lost its directory, and becomes a learner first. Waits while the former
 /// incarnation is heard from: another process may be using its id.
@@ -217,6 +223,8 @@ std::optional<configuration> next_configuration(leader& self, time_point now,
   if (!target)
     target = promoted(conf, [&](server_id id) {
       auto* peer = find_peer(self, id);
+      if (is_left_behind(self, id))
+        return false;
       // A catalog deletes the copy that a new voter replaces.
       return peer != nullptr && peer->learns && peer->learns->ready()
              && (peer->has_state || !self.recorded)

@@ -316,7 +316,7 @@ using role_actor = receiver_of<
   append_commands, await_commit, read_index, request_transfer, request_change,
   commit_known, member_seen, report_role, disk_space, peer_changed, new_peers,
   node_heartbeat_changed, node_heartbeats, snapshot_stored, chunk_received,
-  members_recorded, end_role,
+  members_recorded, members_left_behind, end_role,
   // from the log (or an earlier role), its reader, the snapshotter and itself
   log_stored, log_read, chunk_read, role_wake>;
 

@@ -137,6 +137,11 @@ struct members_recorded {
   std::vector<std::pair<server_id, index_t>> joined{};
 };
 
+/// These members have announced a program that is too old for the group.
+struct members_left_behind {
+  std::vector<member_identity> members;
+};
+
 /// The state that one role passes to the next.
 struct role_handoff {
   /// Null while a role has it.

@@ -45,6 +45,10 @@ public:
     leader_.recorded = msg.index;
   }
 
+  void on(const members_left_behind& msg) {
+    leader_.left_behind = msg.members;
+  }
+
   void on(const timeout_now&) {
     // A leader need not campaign.
   }

@@ -30,11 +30,9 @@ member_versions::describe(const configuration_ptr& members) const {
   auto others = roles_.leads() ? core::unheard::unable : core::unheard::able;
   if (std::ranges::any_of(announced_, wants))
     result.held_up_by = core::unable_to_run(next, *members, announced_, others);
-  for (auto& x : members->members) {
-    auto i = announced_.find({x.id, x.incarnation});
-    if (i != announced_.end() && i->second.newest < result.running)
+  for (auto& x : left_behind())
+    if (core::names(*members, x))
       result.left_behind.push_back(x.id);
-  }
   return result;
 }
 
@@ -72,6 +70,17 @@ void member_versions::forget(server_id id) {
   std::erase_if(announced_, [&](auto& x) {
     return x.first.id == id && x.first != env_.me;
   });
+}
+
+std::vector<member_identity> member_versions::left_behind() const {
+  std::vector<member_identity> result;
+  // A group that has halted everywhere must still be able to replace its voters.
+  if (!version_.problem.empty())
+    return result;
+  for (auto& [member, versions] : announced_)
+    if (versions.newest < version_.running)
+      result.push_back(member);
+  return result;
 }
 
 std::string member_versions::conflict_with(server_id id) const {

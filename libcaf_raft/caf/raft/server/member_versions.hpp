@@ -71,6 +71,9 @@ public:
     return conflicts_.contains(x);
   }
 
+  /// Returns the members whose programs are older than the running version.
+  std::vector<member_identity> left_behind() const;
+
   /// Returns why a member is ignored, for people; empty if it is not.
   std::string conflict_with(server_id id) const;
 

@@ -98,10 +98,11 @@ public:
   }
 
   /// Ignores answers to an earlier tenure, and news for another kind of role.
-  template <core::one_of<
-    vote_result, append_result, heartbeat_result, install_result, log_read,
-    chunk_read, chunk_received, commit_known, await_commit, member_seen,
-    peer_changed, node_heartbeat_changed, node_heartbeats, members_recorded>
+  template <core::one_of<vote_result, append_result, heartbeat_result,
+                         install_result, log_read, chunk_read, chunk_received,
+                         commit_known, await_commit, member_seen, peer_changed,
+                         node_heartbeat_changed, node_heartbeats,
+                         members_recorded, members_left_behind>
               T>
   void on(const T&) const {
     // nop

@@ -179,6 +179,7 @@ void server_state::on(received& msg) {
     return;
   if (msg.types) {
     versions_.compare_programs(core::sender_of(msg.body), *msg.types);
+    note_left_behind();
     // Its group may have started after its node connected, and missed the notice.
     tell_removed(core::sender_of(msg.body).id);
   }
@@ -204,8 +205,10 @@ bool server_state::is_newest_connection(const received& msg) {
   auto order = others_.arrived(from, msg.connection);
   if (order > 0) {
     open_.connection_lost(from.id);
-    if (!msg.types)
+    if (!msg.types) {
       versions_.compare_programs(from, {});
+      note_left_behind();
+    }
   }
   return order >= 0;
 }
@@ -385,6 +388,7 @@ void server_state::on(const damage_found& msg) {
 void server_state::on(version_changed& msg) {
   snapshots_.enter_version(msg.value.running);
   versions_.changed(msg);
+  note_left_behind();
   post(self_, env_.catalog, machine_changed{env_.group});
 }
 

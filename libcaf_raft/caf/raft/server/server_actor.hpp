@@ -225,6 +225,7 @@ private:
 
   bool admits_sender(const received& msg);
   member_seen in_this_group(member_seen node) const;
+  void note_left_behind();
   void compare_addresses();
   void report_moved_members();
   time_point next_move_report_at() const;
@@ -326,6 +327,8 @@ private:
   configuration_ptr newest_;
   index_t newest_at_;
   core::joined_members joined_;
+  /// As the role was last told.
+  std::vector<member_identity> left_behind_;
   /// The index of the first known committed configuration that names this
   /// incarnation; empty until there is one.
   std::optional<index_t> admitted_at_;

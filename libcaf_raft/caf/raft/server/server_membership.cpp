@@ -40,6 +40,15 @@ member_seen server_state::in_this_group(member_seen node) const {
   return node;
 }
 
+// -- members with an old program ----------------------------------------------
+
+/// Tells the role at once: a learner's first answer may show that it has caught up.
+void server_state::note_left_behind() {
+  auto members = versions_.left_behind();
+  if (std::exchange(left_behind_, members) != members)
+    roles_.tell(members_left_behind{std::move(members)});
+}
+
 // -- new addresses ------------------------------------------------------------
 
 // The leader is told of a member that has moved until it has changed the
