@@ -281,6 +281,35 @@ TEST_CASE(
   run_line(line + " " + folder).says("had all 2 keys");
 }
 
+TEST_CASE("a recovery that goes back also considers the folders of repairs") {
+  cluster servers{{.args = quick_timing()}};
+  servers.start_all();
+  write_until_done(servers, "a", "1");
+  read_until_answered(servers, 2, "a");
+  servers.kill(2);
+  auto home = servers.data_dir(2);
+  auto partial = home + "-partial";
+  std::filesystem::copy(home, partial,
+                        std::filesystem::copy_options::recursive);
+  servers.start(2);
+  write_until_done(servers, "b", "2");
+  read_until_answered(servers, 2, "b");
+  servers.kill_all();
+  // A repair has set the full copy aside, and has fetched only a part again.
+  std::filesystem::rename(home, partial + "/damaged-1");
+  std::filesystem::rename(partial, home);
+  REQUIRE(
+    run_line("kvnode recover --set-aside-for 0123456789abcdef " + home).status
+    == 0);
+  servers.give_arguments(2, {"--join", "--cluster-id", "0123456789abcdef"});
+  servers.start(2);
+  await("the start", [&] { return servers.status(2).has_value(); });
+  servers.kill(2);
+  run_line(
+    fmt::format("kvnode recover --dry-run {0} {0}/before-recovery-1", home))
+    .says("had all 2 keys");
+}
+
 TEST_CASE("a member joins the new cluster although the old one would readmit "
           "it") {
   cluster servers{{.members = 5, .args = quick_timing()}};

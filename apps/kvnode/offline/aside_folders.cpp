@@ -87,15 +87,17 @@ namespace {
 
 /// Adds the folders `damaged-N` of the same cluster that go further than the usable data of
 /// their directory.
+/// @param goes_back A folder from before a recovery is named.
 std::vector<std::string>
-with_repair_folders(const std::vector<std::string>& named) {
+with_repair_folders(const std::vector<std::string>& named, bool goes_back) {
   if (std::ranges::none_of(unused_folders(named), is_of_repair))
     return named;
   raft::cluster_id cluster;
   std::map<std::string, raft::entry_id> ends;
   for (auto& x : named) {
     auto end = end_of_directory(x);
-    cluster = cluster ? cluster : end.cluster;
+    if (!cluster && (end.last.index || !goes_back))
+      cluster = end.cluster;
     ends[x] = end.is_usable ? end.last : raft::entry_id{};
   }
   auto result = named;
@@ -138,9 +140,13 @@ void refuse_to_pass_over(const std::vector<std::string>& named,
     raft::wall_time used_until{};
     for (auto& x : folders_in(directory, folders))
       used_until = std::max(used_until, end_of_directory(x).last_write);
+    auto may_be_newer = [&](const directory_end& x) {
+      return x.last_write >= used_until
+             || (found && x.cluster == found->found.cluster);
+    };
     for (auto& x : folders)
-      if (auto end = end_of_directory(x); end.is_usable && end.last.index > kept
-                                          && end.last_write >= used_until)
+      if (auto end = end_of_directory(x);
+          end.is_usable && end.last.index > kept && may_be_newer(end))
         throw std::runtime_error{fmt::format(
           "{} has newer data, up to revision {} of cluster {}. Add it as the "
           "last argument, and leave out the directories of other clusters. To "
@@ -166,8 +172,8 @@ examine_with_folders(const std::vector<std::string>& named,
            }))
       x.cluster = {};
   };
-  auto result = raft::offline::examine_with(with_repair_folders(named), lost,
-                                            inspect);
+  auto result = raft::offline::examine_with(
+    with_repair_folders(named, goes_back), lost, inspect);
   if (result || result.error().code == raft::errc::invalid_argument)
     refuse_to_pass_over(named, result ? &*result : nullptr);
   return result;
