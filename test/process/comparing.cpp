@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -105,6 +107,20 @@ TEST_CASE("two members that differ say so by themselves, and both stay") {
   CHECK(run_compare(servers) == 1);
   CHECK(read_until_answered(servers, 1, "lost").status == 200);
   CHECK(read_until_answered(servers, 2, "lost").status == 404);
+}
+
+TEST_CASE("a member that had diverged serves nothing until it is compared") {
+  cluster servers{{.members = 2, .args = quick_timing()}};
+  make_last_member_diverge(servers);
+  auto mark = servers.data_dir(2) + "/machine-state/diverged";
+  std::ofstream{mark}.close();
+  restart_with(servers, {});
+  await("the comparison that it asks for", [&] {
+    return has_text(servers.client(2).get("/explain").body, "states_differ");
+  });
+  CHECK(has_text(servers.client(2).get("/kv/lost").body, "diverged"));
+  CHECK(servers.client(2).get("/health").status == 503);
+  CHECK(std::filesystem::exists(mark));
 }
 
 TEST_CASE("a recovery does not use a member that has stopped as diverged") {

@@ -145,6 +145,40 @@ TEST_CASE("a member that a restart has mended is not rebuilt") {
   x.check_equal();
 }
 
+TEST_CASE("a member that had diverged serves only after a new comparison") {
+  comparing_cluster x{five_members, 0s};
+  x.watch();
+  std::vector ids{x.sim.leader(), follower_of(x.sim)};
+  auto waiting = ids[1];
+  for (auto id : ids)
+    x.diverge(id);
+  x.request_at(waiting);
+  REQUIRE(x.sim.run_until([&] { return !x.rebuilt.empty(); }, 5s));
+  x.sim.run_for(1ms);
+  x.sim.pause(ids[0]);
+  // The leader's next comparison is minutes away then.
+  x.sim.run_for(140s);
+  REQUIRE(x.news_at(waiting).is_wrong);
+  auto stays_wrong = false;
+  SUBCASE("the restart mends it") {
+    // nop
+  }
+  SUBCASE("its snapshot has the fault") {
+    stays_wrong = true;
+    x.sim.snapshot(waiting, only_group, 5s, [](auto&) {});
+    x.sim.run_for(2s);
+  }
+  x.sim.crash(waiting, crash_kind::process);
+  x.sim.start(waiting);
+  auto serves = [&] {
+    auto process = x.cluster.process(waiting);
+    return process && !process->content->comparisons().is_wrong();
+  };
+  CHECK(x.sim.run_until(serves, 20s) == !stays_wrong);
+  CHECK(x.has_stray_record(waiting) == stays_wrong);
+  CHECK(x.rebuilt == std::vector{ids[0]});
+}
+
 TEST_CASE("without a majority for one hash, no member is rebuilt") {
   comparing_cluster x{three_members, 1s};
   auto id = follower_of(x.sim);

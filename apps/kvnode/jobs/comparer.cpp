@@ -62,7 +62,7 @@ public:
     if (seen_.is_hashing)
       send(raft::request_kind::local_query, hash_piece{});
     else if (seen_.is_open() || seen_.is_wrong || is_due()
-             || seen_.loads != known_loads_)
+             || seen_.loads != known_loads_ || is_in_doubt())
       ask_status();
     else
       pause(comparer_pause);
@@ -103,12 +103,15 @@ private:
     std::erase_if(named_at_, [&](auto& x) {
       return now - x.second > named_members_are_shown_for;
     });
-    if (news_.verdict.entry == seen_.verdict.entry
-        && news_.is_wrong == seen_.is_wrong
+    // A comparison that is replayed may be older than the fault.
+    if (has_started_ && seen_.entry > log_end_at_start_ && seen_.is_judged())
+      cfg_.content->comparisons().set_in_doubt(false);
+    auto is_wrong = seen_.is_wrong || is_in_doubt();
+    if (news_.verdict.entry == seen_.verdict.entry && news_.is_wrong == is_wrong
         && news_.named_of_late.size() == named_at_.size())
       return;
     news_.verdict = seen_.verdict;
-    news_.is_wrong = seen_.is_wrong;
+    news_.is_wrong = is_wrong;
     news_.named_of_late.clear();
     for (auto& [id, when] : named_at_)
       news_.named_of_late.insert(id);
@@ -128,8 +131,7 @@ private:
 
   void note_verdict(const comparison_verdict& before) {
     auto& x = seen_.verdict;
-    if (!x.needs_copies && x.entry == seen_.entry && x.right_hash != 0
-        && x.right_hash == seen_.own_hash)
+    if (seen_.is_judged() && x.right_hash == seen_.own_hash)
       set_is_copy(false);
     auto named = diverged_in(x);
     auto named_before = diverged_in(before);
@@ -158,12 +160,26 @@ private:
     auto passed = raft::now(self_) - begun_;
     if (!present.has_history)
       return false;
-    if (!diverged_in(seen_.verdict).empty()
-        && passed >= pause_after_divergence * (1 << doublings_))
+    if (!diverged_in(seen_.verdict).empty() && has_paused())
       return true;
     auto is_idle = seen_.entry && present.newest == seen_.revision;
     return cfg_.interval > 0s
            && passed >= cfg_.interval * (is_idle ? intervals_when_idle : 1);
+  }
+
+  bool is_in_doubt() const {
+    return cfg_.content->comparisons().is_in_doubt();
+  }
+
+  /// A member in doubt serves nobody, so it does not wait for the leader's next comparison.
+  bool must_ask_for_comparison(const raft::status& x) const {
+    return is_in_doubt() && x.leader && x.applied_index >= log_end_at_start_
+           && (seen_.entry <= log_end_at_start_ || has_paused());
+  }
+
+  bool has_paused() const {
+    return raft::now(self_) - begun_
+           >= pause_after_divergence * (1 << doublings_);
   }
 
   /// @returns Whether it has sent a command.
@@ -176,6 +192,8 @@ private:
     if (seen_.is_open()
         && (own == seen_.reports.end() || own->second != report))
       return send(raft::request_kind::command, report);
+    if (!seen_.is_open() && must_ask_for_comparison(x))
+      return send(raft::request_kind::command, compare_states{});
     if (x.role != raft::role_name::leader)
       return false;
     if (!seen_.is_open())

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace kvnode {
 
@@ -62,8 +63,12 @@ void note_missing_values(raft::offline::stopped_member& member) {
 void inspect_survivor(raft::offline::stopped_member& member) {
   note_missing_values(member);
   auto has_diverged = [](auto& x) { return x.ends_with(diverged_reason); };
-  for (auto& x : member.groups)
+  auto mark = diverged_mark_in(member.path);
+  for (auto& x : member.groups) {
+    if (std::filesystem::exists(mark))
+      x.damage.push_back("according to " + mark + std::string{diverged_reason});
     x.lacks_snapshot |= std::ranges::any_of(x.damage, has_diverged);
+  }
 }
 
 std::string describe_value(const value_name& x) {

@@ -13,6 +13,7 @@
 #include "kvnode/process/disk_search.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/process/rebuild.hpp"
+#include "kvnode/store/diverged_reason.hpp"
 
 #include <caf/raft/admin/health.hpp>
 #include <caf/raft/support/repeated_task.hpp>
@@ -155,6 +156,15 @@ job remember_damage(const member_parts& member) {
   });
 }
 
+/// A replay does not tell a member that it has diverged.
+job remember_divergence(const member_parts& member) {
+  auto mark = diverged_mark_in(member.opts.node.data_dir);
+  member.content->comparisons().set_in_doubt(member_has(mark));
+  return keep_mark(mark, [content = member.content] {
+    return content->comparisons().is_wrong();
+  });
+}
+
 /// The node reports its own certificate.
 job watch_client_files(const member_parts& member) {
   auto look = [&member] {
@@ -264,6 +274,7 @@ job report_removed_files(const member_parts& member) {
 
 constexpr std::pair<job_start, job (*)(const member_parts&)> all_jobs[] = {
   {job_start::with_group, keep_leases_and_history},
+  {job_start::with_group, remember_divergence},
   {job_start::with_group, compare_states},
   {job_start::with_group, report_capacity},
   {job_start::with_group, report_unwritten_values},

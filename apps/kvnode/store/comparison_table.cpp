@@ -68,8 +68,7 @@ void comparison_table::add(const comparison_verdict& x) {
   if (x.entry <= progress_.verdict.entry || x.entry < progress_.entry)
     return;
   progress_.verdict = x;
-  if (x.entry == progress_.entry && progress_.own_hash != 0 && x.right_hash != 0
-      && !x.needs_copies)
+  if (progress_.is_judged())
     progress_.is_wrong = progress_.own_hash != x.right_hash;
   is_wrong_ = progress_.is_wrong;
   stop_hashing();

@@ -17,7 +17,8 @@ namespace kvnode {
 struct comparison_news {
   /// Its `entry` is zero if there was none.
   comparison_verdict verdict{};
-  /// Whether this member's present state is known to differ from the majority's.
+  /// Whether this member's present state is known to differ from the majority's, or is in
+  /// doubt.
   bool is_wrong = false;
   /// How often each member was named since this process began.
   std::map<raft::server_id, uint64_t> times_named{};
@@ -37,13 +38,19 @@ struct comparison_progress {
   std::map<raft::server_id, report_hash> reports{};
   /// The newest one. It is that of an earlier entry while the comparison is open.
   comparison_verdict verdict{};
-  /// As in `comparison_news`.
+  /// Whether this process has found its present state to differ from the majority's.
   bool is_wrong = false;
   /// How often the state was replaced by that of a snapshot.
   uint64_t loads = 0;
 
   bool is_open() const {
     return verdict.entry < entry;
+  }
+
+  /// Whether the verdict says if this member's own hash is right.
+  bool is_judged() const {
+    return verdict.entry == entry && own_hash != 0 && verdict.right_hash != 0
+           && !verdict.needs_copies;
   }
 };
 
@@ -89,7 +96,17 @@ public:
 
   /// As in `comparison_news`, but cheap enough for each request.
   bool is_wrong() const {
-    return is_wrong_.load(std::memory_order_relaxed);
+    return is_in_doubt() || is_wrong_;
+  }
+
+  /// Whether the state was wrong before this member restarted, and has not been compared
+  /// since. The restart may have mended it, so it is neither served nor rebuilt.
+  bool is_in_doubt() const {
+    return is_in_doubt_;
+  }
+
+  void set_in_doubt(bool value) {
+    is_in_doubt_ = value;
   }
 
   comparison_news news() const;
@@ -108,6 +125,7 @@ private:
   size_t owed_ = 0;
   /// A copy of that in `progress_`.
   std::atomic<bool> is_wrong_{false};
+  std::atomic<bool> is_in_doubt_{false};
 
   mutable std::mutex mutex_;
   comparison_progress progress_;

@@ -1,5 +1,8 @@
 #pragma once
 
+#include "kvnode/values/value_disk.hpp"
+
+#include <string>
 #include <string_view>
 
 namespace kvnode {
@@ -8,5 +11,10 @@ namespace kvnode {
 /// know such a directory by it, also one of 0.3.0: all its checksums hold.
 constexpr std::string_view diverged_reason
   = ", its state differed from that of the majority";
+
+/// This file exists from the verdict on, and is set aside with the state.
+inline std::string diverged_mark_in(const std::string& data_dir) {
+  return values_folder_in(data_dir) + "/diverged";
+}
 
 } // namespace kvnode

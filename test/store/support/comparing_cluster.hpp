@@ -35,6 +35,7 @@ struct comparing_cluster {
         if (level == raft::log_level::error)
           errors[id] += text;
       };
+      x.content->comparisons().set_in_doubt(is_marked[id]);
       start_comparer(
         x.group,
         {.interval = interval,
@@ -92,6 +93,7 @@ struct comparing_cluster {
       if (sim.is_up(id))
         sim.crash(id, raft::testing::crash_kind::process);
       sim.wipe(id);
+      is_marked[id] = false;
       sim.start(id);
     });
   }
@@ -110,6 +112,9 @@ struct comparing_cluster {
   void watch() {
     cluster.repeat(20ms, [this] {
       check_names();
+      for (auto id : sim.ids())
+        if (auto x = cluster.process(id))
+          is_marked[id] = x->content->comparisons().is_wrong();
       if (auto id = sim.leader(); id && sim.is_up(id))
         sim.ask_status(id, only_group, [this](const raft::status& x) {
           if (known_members.empty() || known_members.back() != *x.members.value)
@@ -147,6 +152,7 @@ struct comparing_cluster {
     for (auto id : sim.ids()) {
       CHECK((has_spread() || !has_stray_record(id)));
       CHECK(diverged_in(news_at(id).verdict).empty());
+      CHECK_FALSE(news_at(id).is_wrong);
     }
   }
 
@@ -156,6 +162,8 @@ struct comparing_cluster {
   std::vector<raft::configuration> known_members;
   std::map<raft::server_id, std::string> errors;
   std::map<raft::server_id, bool> is_copy;
+  /// Whether a member's directory has the mark of a wrong state. `watch` keeps it.
+  std::map<raft::server_id, bool> is_marked;
   int strays = 0;
   bool is_watching = true;
   store_cluster cluster;

@@ -55,6 +55,12 @@ std::vector<raft::finding> comparison_findings(const comparison_news& from) {
        "Members are rebuilt one at a time, while a majority of the others is "
        "up. If this lasts, read the log of the member.",
        {named.begin(), named.end()}});
+  else if (from.is_wrong)
+    result.push_back(
+      {"member_diverged", raft::log_level::error,
+       "The state of this member had diverged before its restart.",
+       "It serves again when a comparison has confirmed its state. Start the "
+       "missing voters, and run kvctl compare at another member."});
   for (auto id : from.named_of_late)
     if (!named.contains(id))
       result.push_back(
