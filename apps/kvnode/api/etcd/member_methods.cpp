@@ -363,8 +363,12 @@ namespace {
 
 void await_shrink(rpc& call, uint64_t order) {
   constexpr auto pause = std::chrono::milliseconds(20);
-  auto& upkeep = call.start().facts.content->upkeep();
-  if (!upkeep.shrinks.is_done(order))
+  auto& facts = call.start().facts;
+  auto& upkeep = facts.content->upkeep();
+  // The upkeep begins when the member has caught up.
+  if (!facts.has_caught_up && !facts.has_leader)
+    call.fail(error_of(raft::errc::no_leader));
+  else if (!upkeep.shrinks.is_done(order))
     call.after(pause, [&call, order] { await_shrink(call, order); });
   else if (auto why = upkeep.shrink_problem(); !why.empty())
     call.fail({grpc_code::internal, "cannot free the space: " + why});

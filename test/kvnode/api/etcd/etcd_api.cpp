@@ -307,6 +307,18 @@ TEST_CASE_FIXTURE(api_fixture, "a call of gRPC gets one message and a status") {
   CHECK(channel->end_text == "etcdserver: no leader");
 }
 
+TEST_CASE_FIXTURE(api_fixture,
+                  "Defragment fails at a member that cannot catch up") {
+  facts->content = std::make_shared<kv_content>();
+  facts->has_caught_up = false;
+  facts->has_leader = false;
+  require_tokens({{"all", token_role::admin}});
+  token = "all";
+  open("/etcdserverpb.Maintenance/Defragment");
+  deliver(pb::Empty{});
+  CHECK(channel->end_text == "etcdserver: no leader");
+}
+
 TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
   require_tokens({{"all", token_role::write}});
   open("/etcdserverpb.Auth/Authenticate");
