@@ -54,7 +54,8 @@ bool is_at_limit(const store_usage& store) {
 } // namespace
 
 bool capacity_report::is_full() const {
-  return is_at_limit(store) || store.shortage.stops_values;
+  return is_at_limit(store) || store.shortage.stops_values
+         || store.shortage.of_lone_member;
 }
 
 std::string size_for_people(uint64_t bytes) {

@@ -30,7 +30,8 @@ cluster_limits limits_of_cluster(std::span<const member_limits> members) {
     .history = std::max(data / 8, least_history),
     .history_memory = std::max(std::min(memory / 16, data / 2), least_history),
     .result = std::max(std::min(smallest / 8, memory / 16), least_result),
-    .shortage = {lacking, lacking > 0 && lacking >= members.size() - lacking}};
+    .shortage = {lacking, lacking > 0 && lacking >= members.size() - lacking,
+                 members.size() == 1 && members.front().lacks_space}};
 }
 
 bool is_up_to_date(const member_limits& told, const member_limits& present) {

@@ -37,6 +37,8 @@ struct alignas(8) space_shortage {
   /// They are at least half of all. Then no member admits values, which would use up the space that
   /// these members need to free old values. Commands in the log are applied as ever.
   bool stops_values = false;
+  /// The only member lacks space. It is not among `members`, and refuses values by itself.
+  bool of_lone_member = false;
 };
 
 /// In bytes.

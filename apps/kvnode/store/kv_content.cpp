@@ -77,10 +77,12 @@ void kv_content::publish_usage(bool has_refused) {
   limit_.store(state_->limits().data, relaxed);
   folder()->reserve_for(size.memory + state_->history_memory(),
                         size.data + state_->history.bytes());
-  if (!has_refused)
-    return;
-  refused_room_ = limit_ - data_bytes_ + memory_limit_;
-  ++refusals_;
+  auto room = limit_ - data_bytes_ + memory_limit_;
+  auto has_changed = std::exchange(room_, room) != room;
+  if (has_refused || has_changed)
+    is_refusing_.store(has_refused, relaxed);
+  if (has_refused)
+    ++refusals_;
 }
 
 store_usage kv_content::usage() const {
@@ -91,10 +93,7 @@ store_usage kv_content::usage() const {
   result.memory_bytes = memory_bytes_;
   result.memory_limit = memory_limit_;
   result.shortage = shortage_;
-  result.is_refusing = result.refusals > 0
-                       && refused_room_
-                            == result.limit - result.data_bytes
-                                 + result.memory_limit;
+  result.is_refusing = is_refusing_;
   return result;
 }
 

@@ -150,8 +150,9 @@ private:
   std::atomic<uint64_t> refusals_{0};
   std::atomic<uint64_t> puts_{0};
   std::atomic<uint64_t> deletes_{0};
-  /// The room below both limits at the last refusal, modulo 2^64.
-  std::atomic<uint64_t> refused_room_{0};
+  std::atomic<bool> is_refusing_{false};
+  /// The room below both limits, modulo 2^64. Only for the store's thread.
+  uint64_t room_ = 0;
   comparison_table comparisons_;
   upkeep_table upkeep_;
 };

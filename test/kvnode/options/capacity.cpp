@@ -90,6 +90,13 @@ TEST_CASE("the limit of keys follows the memory, and that of data the disk") {
   CHECK(usual_max_data({.size = 6000 * mib}, 8000 * mib) == 1000 * mib);
 }
 
+TEST_CASE("a store is full if its only member lacks space") {
+  capacity_report x;
+  CHECK_FALSE(x.is_full());
+  x.store.shortage.of_lone_member = true;
+  CHECK(x.is_full());
+}
+
 TEST_CASE("a store whose keys fill the memory is full, and names that limit") {
   capacity_report x{.store = {.keys = 7,
                               .data_bytes = 20 * mib,

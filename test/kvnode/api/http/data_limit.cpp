@@ -75,6 +75,7 @@ TEST_CASE("values stop if the members with space are no majority") {
   CHECK(stops({full, {}}));
   CHECK_FALSE(stops({}));
   CHECK_FALSE(stops({full}));
+  CHECK(limits_of_cluster(std::vector{full}).shortage.of_lone_member);
 }
 
 TEST_CASE("a member tells a new limit, but not each change of its disk") {
@@ -102,6 +103,9 @@ TEST_CASE_FIXTURE(full_store, "a full store refuses all that adds data") {
   CHECK(shared->usage().is_refusing);
   set_limit(size + 1);
   CHECK_FALSE(shared->usage().is_refusing);
+  set_limit(size);
+  CHECK_FALSE(shared->usage().is_refusing);
+  set_limit(size + 1);
   CHECK(plain_put("a", 101) == answer::kind_t::done);
 }
 
