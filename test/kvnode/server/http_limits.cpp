@@ -360,6 +360,7 @@ TEST_CASE_FIXTURE(changed<two_connections>,
   auto b = connect();
   await_connections(2);
   for (auto& first : {request("GET", "/kv/a"), request("GET", "/health"),
+                      request("GET", "/health?x=live"),
                       std::string{"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"}}) {
     auto refused = connect();
     refused.send(first);
@@ -375,7 +376,7 @@ TEST_CASE_FIXTURE(changed<two_connections>,
   auto a = connect();
   auto b = connect();
   await_connections(2);
-  for (auto* path : {"/livez", "/metrics", "/_api/livez"}) {
+  for (auto* path : {"/livez", "/metrics", "/_api/health?live"}) {
     auto probe = connect();
     probe.send(request("GET", path) + request("GET", path));
     auto answers = probe.rest();

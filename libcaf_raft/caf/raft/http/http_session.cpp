@@ -2,6 +2,7 @@
 
 #include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/failures.hpp"
+#include "caf/raft/http/text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,12 +15,19 @@ namespace {
 /// of the limit for waiting input. The rest stays for ordinary clients.
 constexpr size_t large_header_bytes = 16 << 10;
 
-/// Not `/health`: a load balancer should send new clients elsewhere.
+/// Whether it asks for the metrics or the liveness, also in etcd's ways. The health does
+/// not count: a load balancer should send new clients elsewhere.
 bool is_probe(const http_request& x) {
-  auto path = x.target.substr(0, x.target.find('?'));
-  path = below_api(path).value_or(path);
-  return (x.method == http_method::get || x.method == http_method::head)
-         && (path == "/livez" || path == "/metrics");
+  if (x.method != http_method::get && x.method != http_method::head)
+    return false;
+  auto target = below_api(x.target).value_or(x.target);
+  auto path = target.substr(0, target.find('?'));
+  if (path != "/health" || path == target)
+    return path == "/metrics" || path == "/livez"
+           || path.starts_with("/livez/");
+  auto query = query_string::parse(target.substr(path.size() + 1));
+  return query
+         && (query->find("live") || query->find("serializable") == "true");
 }
 
 } // namespace
