@@ -360,6 +360,16 @@ TEST_CASE_FIXTURE(programs, "a new member that cannot follow gets no vote") {
   CHECK(finding_at(first, "member_outdated") == std::vector{fourth});
   lead(second);
   CHECK(voters() == all);
+  // A new leader replays the switch.
+  make = [] { return std::make_unique<new_program>(); };
+  for (int i = 0; i < 10; ++i) {
+    for (auto id : all) {
+      sim.crash(id, crash_kind::process);
+      sim.start(id);
+    }
+    sim.run_for(10s);
+  }
+  CHECK(voters() == all);
   run<new_program>({fourth});
   CHECK(voters().size() == 4);
 }

@@ -30,7 +30,7 @@ member_versions::describe(const configuration_ptr& members) const {
   auto others = roles_.leads() ? core::unheard::unable : core::unheard::able;
   if (std::ranges::any_of(announced_, wants))
     result.held_up_by = core::unable_to_run(next, *members, announced_, others);
-  for (auto& x : left_behind())
+  for (auto& x : older_than(result.running))
     if (core::names(*members, x))
       result.left_behind.push_back(x.id);
   return result;
@@ -73,12 +73,19 @@ void member_versions::forget(server_id id) {
 }
 
 std::vector<member_identity> member_versions::left_behind() const {
+  // A new leader may not have applied the switch yet.
+  auto may_run_newest = roles_.leads() && applied_term_ != roles_.term();
+  return older_than(may_run_newest ? env_.versions.newest : version_.running);
+}
+
+std::vector<member_identity>
+member_versions::older_than(uint64_t version) const {
   std::vector<member_identity> result;
   // A group that has halted everywhere must still be able to replace its voters.
   if (!version_.problem.empty())
     return result;
   for (auto& [member, versions] : announced_)
-    if (versions.newest < version_.running)
+    if (versions.newest < version)
       result.push_back(member);
   return result;
 }

@@ -71,7 +71,7 @@ public:
     return conflicts_.contains(x);
   }
 
-  /// Returns the members whose programs are older than the running version.
+  /// Returns the members whose programs are older than the running version, or may be.
   std::vector<member_identity> left_behind() const;
 
   /// Returns why a member is ignored, for people; empty if it is not.
@@ -95,6 +95,7 @@ public:
   std::vector<server_id> successors(const configuration& members) const;
 
 private:
+  std::vector<member_identity> older_than(uint64_t version) const;
   errc check_update(const proposal& x, const configuration_ptr& members,
                     time_point now) const;
 

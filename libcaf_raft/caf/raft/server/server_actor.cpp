@@ -356,6 +356,8 @@ void server_state::on(entries_applied& msg) {
   applied_index_ = msg.last;
   if (!msg.answers.empty())
     versions_.applied(msg.answers.back().entry.term);
+  if (!left_behind_.empty())
+    note_left_behind();
   note_due(msg.next_due);
   outbox_ = msg.outbox;
   subscriptions_.applied(applied_index_, msg.voids);

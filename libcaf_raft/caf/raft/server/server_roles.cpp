@@ -95,8 +95,8 @@ void server_state::start_role(next_tenure next) {
     roles_.tell(*node_heartbeats_);
   if (joined_.recorded)
     roles_.tell(members_recorded{*joined_.recorded});
-  if (!left_behind_.empty())
-    roles_.tell(members_left_behind{left_behind_});
+  left_behind_.clear();
+  note_left_behind();
   for (auto& [id, unused] : questions_)
     roles_.tell(report_role{id});
   if (!env_.address.empty())
