@@ -1,6 +1,7 @@
 // Members compare their states in simulated clusters (docs/operate/comparing.md).
 
 #include "caf/raft/testing/swarm_faults.hpp"
+#include "kvnode/store/sparing_view.hpp"
 #include "seeds.hpp"
 #include "store/support/comparing_cluster.hpp"
 #include "store/support/incidents.hpp"
@@ -160,14 +161,16 @@ TEST_CASE("a member that had diverged serves only after a new comparison") {
   x.sim.run_for(140s);
   REQUIRE(x.news_at(waiting).is_wrong);
   auto stays_wrong = false;
-  SUBCASE("the restart mends it") {
-    // nop
+  SUBCASE("its snapshot is right") {
+    x.cluster.process(waiting)->content->state()->member_records.erase(
+      stray_record);
   }
   SUBCASE("its snapshot has the fault") {
     stays_wrong = true;
-    x.sim.snapshot(waiting, only_group, 5s, [](auto&) {});
-    x.sim.run_for(2s);
   }
+  x.sim.snapshot(waiting, only_group, 5s, [](auto&) {});
+  x.sim.run_for(2s);
+  REQUIRE(x.is_marked[waiting]);
   x.sim.crash(waiting, crash_kind::process);
   x.sim.start(waiting);
   auto serves = [&] {
@@ -177,6 +180,28 @@ TEST_CASE("a member that had diverged serves only after a new comparison") {
   CHECK(x.sim.run_until(serves, 20s) == !stays_wrong);
   CHECK(x.has_stray_record(waiting) == stays_wrong);
   CHECK(x.rebuilt == std::vector{ids[0]});
+}
+
+TEST_CASE(
+  "a member in doubt neither keeps the leadership nor sends its state") {
+  comparing_cluster x{five_members, 0s};
+  x.watch();
+  auto wrong = x.sim.leader();
+  std::vector<server_id> others = x.sim.ids();
+  std::erase(others, wrong);
+  // Two right members are no majority.
+  for (auto id : {others[0], others[1]})
+    x.sim.crash(id, crash_kind::process);
+  x.diverge(wrong);
+  x.cluster.process(wrong)->content->comparisons().set_in_doubt(true);
+  x.sim.run_for(10s);
+  CHECK(conclusion_of(x.news_at(wrong).verdict) == comparison_result::split);
+  CHECK(x.sim.leader() != wrong);
+  CHECK(x.news_at(wrong).is_wrong);
+  raft::bytes part;
+  auto& content = *x.cluster.process(wrong)->content;
+  sparing_view snapshot{content.state(), content.comparisons()};
+  CHECK_THROWS_AS(snapshot.read(part, 1), raft::in_machine::snapshot_postponed);
 }
 
 TEST_CASE("without a majority for one hash, no member is rebuilt") {

@@ -22,6 +22,8 @@ constexpr auto pause_while_hashing = 200us;
 /// The first pause after a verdict that names a member. It doubles each time.
 constexpr auto pause_after_divergence = 2s;
 constexpr int most_doublings = 16;
+/// A member in doubt asks for a comparison at least this often.
+constexpr raft::timespan longest_request_pause = 2min;
 /// A store without changes is compared after this many intervals.
 constexpr int intervals_when_idle = 12;
 
@@ -71,6 +73,8 @@ public:
   void on(const raft::status_report& x) {
     if (!std::exchange(has_started_, true))
       log_end_at_start_ = x.value.last_index;
+    // A leader may have replaced the last entries.
+    log_end_at_start_ = std::min(log_end_at_start_, x.value.last_index);
     look_at_table();
     note_copies(x.value);
     if (must_go(x.value.id))
@@ -160,7 +164,8 @@ private:
     auto passed = raft::now(self_) - begun_;
     if (!present.has_history)
       return false;
-    if (!diverged_in(seen_.verdict).empty() && has_paused())
+    if (!diverged_in(seen_.verdict).empty()
+        && passed >= pause_after_divergence * (1 << doublings_))
       return true;
     auto is_idle = seen_.entry && present.newest == seen_.revision;
     return cfg_.interval > 0s
@@ -172,14 +177,15 @@ private:
   }
 
   /// A member in doubt serves nobody, so it does not wait for the leader's next comparison.
-  bool must_ask_for_comparison(const raft::status& x) const {
-    return is_in_doubt() && x.leader && x.applied_index >= log_end_at_start_
-           && (seen_.entry <= log_end_at_start_ || has_paused());
-  }
-
-  bool has_paused() const {
-    return raft::now(self_) - begun_
-           >= pause_after_divergence * (1 << doublings_);
+  /// @returns Whether it has sent a command.
+  bool ask_for_comparison(const raft::status& x) {
+    auto now = raft::now(self_);
+    if (!is_in_doubt() || !x.leader || !x.waiting_for.empty()
+        || x.applied_index < log_end_at_start_ || now < next_request_)
+      return false;
+    next_request_ = now + request_pause_;
+    request_pause_ = std::min(2 * request_pause_, longest_request_pause);
+    return send(raft::request_kind::command, compare_states{});
   }
 
   /// @returns Whether it has sent a command.
@@ -192,8 +198,8 @@ private:
     if (seen_.is_open()
         && (own == seen_.reports.end() || own->second != report))
       return send(raft::request_kind::command, report);
-    if (!seen_.is_open() && must_ask_for_comparison(x))
-      return send(raft::request_kind::command, compare_states{});
+    if (!seen_.is_open() && ask_for_comparison(x))
+      return true;
     if (x.role != raft::role_name::leader)
       return false;
     if (!seen_.is_open())
@@ -225,22 +231,32 @@ private:
            && raft::now(self_) >= quiet_until_;
   }
 
-  /// A member that waits for its rebuild must not lead: it would send its state to the
-  /// one that is being rebuilt.
+  /// A member that waits for its rebuild must not lead: others may need a snapshot.
   /// @returns Whether it has asked for a handover.
   bool stop_leading(const raft::status& x) {
-    if (!seen_.is_wrong || x.role != raft::role_name::leader || !x.members.value
-        || seen_.verdict.rebuilt == x.id || raft::now(self_) < next_handover_)
+    auto is_about_to_go = seen_.is_wrong && seen_.verdict.rebuilt == x.id;
+    if (!news_.is_wrong || is_about_to_go || x.role != raft::role_name::leader
+        || !x.members.value || raft::now(self_) < next_handover_)
       return false;
+    auto to = successor(x);
+    if (!to)
+      return false;
+    next_handover_ = raft::now(self_) + pause_between_handovers;
+    hand_over(to);
+    return true;
+  }
+
+  /// Returns a living voter with the right hash, or with another hash than this member's
+  /// if none is known to be right.
+  raft::server_id successor(const raft::status& x) const {
     auto alive = facts_from(x).alive;
+    auto right = seen_.verdict.right_hash;
     for (auto& [id, hash] : seen_.verdict.hashes)
-      if (hash == seen_.verdict.right_hash && alive.contains(id)
-          && std::ranges::count(x.members.value->voters, id) > 0) {
-        next_handover_ = raft::now(self_) + pause_between_handovers;
-        hand_over(id);
-        return true;
-      }
-    return false;
+      if ((right != 0 ? hash == right : hash != seen_.own_hash) && id != x.id
+          && alive.contains(id)
+          && std::ranges::count(x.members.value->voters, id) > 0)
+        return id;
+    return {};
   }
 
   /// A leader hands over first, which spares the clients an election timeout.
@@ -295,6 +311,8 @@ private:
   /// Until then, requests that wait for the verdict may not have seen it.
   raft::time_point quiet_until_{};
   raft::time_point next_handover_{};
+  raft::time_point next_request_{};
+  raft::timespan request_pause_ = pause_after_divergence;
   raft::index_t log_end_at_start_{};
   /// The loads of the table, and the received snapshots, as of the last status.
   uint64_t known_loads_ = 0;

@@ -170,7 +170,8 @@ std::optional<raft::bytes> kv_store::run_query(origin query) {
 std::unique_ptr<raft::state_view> kv_store::view() {
   // With checkpoints, only another member needs this snapshot, and it can wait.
   if (content_->version() > 3)
-    return std::make_unique<sparing_view>(content_->state());
+    return std::make_unique<sparing_view>(content_->state(),
+                                          content_->comparisons());
   return std::make_unique<kv_view>(content_->state());
 }
 
