@@ -140,4 +140,5 @@ TEST_CASE("a recovery does not use a member that has stopped as diverged") {
                   .log = place.path() + "/output"};
   REQUIRE(process{recover}.wait(seconds(120)));
   CHECK(has_text(contents_of(recover.log), "no directory has usable data"));
+  CHECK(has_text(contents_of(recover.log), "its state differed"));
 }

@@ -66,7 +66,8 @@ void inspect_survivor(raft::offline::stopped_member& member) {
   auto mark = diverged_mark_in(member.path);
   for (auto& x : member.groups) {
     if (std::filesystem::exists(mark))
-      x.damage.push_back("according to " + mark + std::string{diverged_reason});
+      x.damage.insert(x.damage.begin(),
+                      "according to " + mark + std::string{diverged_reason});
     x.lacks_snapshot |= std::ranges::any_of(x.damage, has_diverged);
   }
 }

@@ -91,6 +91,20 @@ compare_group(const survivor_list& survivors, group_id group,
   return all.empty() ? std::nullopt : std::optional{compare_copies(all)};
 }
 
+namespace {
+
+/// Returns a sentence for each damaged group.
+std::string first_damages(const survivor_list& survivors) {
+  std::string result;
+  for (auto& x : survivors)
+    for (auto& group : x->groups)
+      if (!group.damage.empty())
+        result += fmt::format(". In {}: {}", x->path, group.damage.front());
+  return result;
+}
+
+} // namespace
+
 result_of<findings> compare_survivors(const survivor_list& survivors) {
   findings result;
   std::map<group_id, std::vector<group_copy>> copies;
@@ -116,7 +130,8 @@ result_of<findings> compare_survivors(const survivor_list& survivors) {
   if (copies.empty()
       || std::ranges::any_of(copies, [](auto& x) { return x.second.empty(); }))
     return failure{errc::invalid_argument,
-                   "no directory has usable data. Restore a backup"};
+                   "no directory has usable data. Restore a backup"
+                     + first_damages(survivors)};
   for (auto& [group, all] : copies) {
     auto& conf = *result.groups.emplace_back(compare_copies(all)).kept.members;
     // Each other id that a group has used keeps an empty address.
