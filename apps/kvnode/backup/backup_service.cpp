@@ -140,7 +140,7 @@ void backup_service::follow_schedule() {
   auto newest = report().newest;
   auto pause = newest ? pause_after(newest->time, time_of_day(), schedule.every)
                       : raft::timespan{};
-  for (unsigned failures = 0; !ended_.wait_for(pause);) {
+  for (unsigned failures = 0; await_next_backup(pause);) {
     auto time = time_of_day();
     auto problem = save(files, time);
     if (has_ended_)
@@ -155,6 +155,17 @@ void backup_service::follow_schedule() {
     report_.problem = problem;
     ++(failures == 0 ? report_.saved : report_.not_saved);
   }
+}
+
+/// Also looks at the time of day, since other clocks stand still while a machine is suspended.
+/// @returns False if the schedule has ended.
+bool backup_service::await_next_backup(raft::timespan pause) {
+  constexpr raft::timespan step = std::chrono::seconds(10);
+  auto due = time_of_day() + pause;
+  for (; pause > raft::timespan{} && time_of_day() < due; pause -= step)
+    if (ended_.wait_for(std::min(pause, step)))
+      return false;
+  return !has_ended_;
 }
 
 void backup_service::note_newest(const backup_directory& files) {

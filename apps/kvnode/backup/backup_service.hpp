@@ -85,6 +85,7 @@ public:
 private:
   void send(backup_stream& to, const raft::read_as::mode& mode);
   void follow_schedule();
+  bool await_next_backup(raft::timespan pause);
   void note_newest(const backup_directory& files);
   std::string save(const backup_directory& files, raft::wall_time time);
   void say(raft::log_level level, const std::string& text) const;
