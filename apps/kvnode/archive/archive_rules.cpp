@@ -11,11 +11,16 @@ constexpr int bases_within_limits = 4;
 /// One of them may be damaged, or newer than the accident.
 constexpr size_t least_bases = 2;
 
-/// A base that is dated in the future is at least as old as the next one.
+/// A base that is dated in the future is at least as old as the next one. None is older
+/// than those before it, although a machine that boots without a time may say so.
 raft::wall_time time_of_base(const listing& xs, size_t i, raft::wall_time now) {
   while (xs.bases[i].time > now && i + 1 < xs.bases.size())
     ++i;
-  return xs.bases[i].time;
+  auto result = xs.bases[i].time;
+  for (size_t before = 0; before < i; ++before)
+    if (xs.bases[before].time <= now)
+      result = std::max(result, xs.bases[before].time);
+  return result;
 }
 
 } // namespace

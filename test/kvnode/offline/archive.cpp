@@ -531,6 +531,10 @@ TEST_CASE("the rules for bases and for removals") {
   CHECK(expired({3h, 239}) == "9 10 ");
   CHECK(expired({3h, 229}) == "9 10 20 11 22 ");
   CHECK(expired({1s, 1}) == "9 10 20 11 22 ");
+  // The machine has booted without a time.
+  auto right_time = std::exchange(xs.bases[1].time, raft::wall_time{});
+  CHECK(expired({4h, 240}) == "9 ");
+  xs.bases[1].time = right_time;
   auto is_due = [&](archive::limits kept, uint64_t last) {
     return is_base_due(xs, kept, index_t{last}, start + 4h);
   };
