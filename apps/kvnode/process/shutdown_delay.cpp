@@ -4,9 +4,12 @@
 
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -40,7 +43,26 @@ raft::tcp_socket socket_for(const std::string& resource,
   return result;
 }
 
-/// Whether the other end of a connection is closed.
+/// Returns nothing if there is no connection.
+std::optional<ucred> peer_of(const raft::tcp_socket& connection) {
+  ucred peer{};
+  socklen_t size = sizeof(peer);
+  if (::getsockopt(connection.fd(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+    return std::nullopt;
+  return peer;
+}
+
+/// Returns a descriptor that becomes readable when the peer has released everything. A process
+/// that exits may close the connection before its ports, so its end counts if we can see that.
+raft::tcp_socket end_of_peer(raft::tcp_socket connection) {
+  auto pid = peer_of(connection).value_or(ucred{}).pid;
+  auto fd = pid > 0 && pid != ::getpid() ? ::syscall(SYS_pidfd_open, pid, 0)
+                                         : -1;
+  return fd >= 0 ? raft::tcp_socket{static_cast<int>(fd)}
+                 : std::move(connection);
+}
+
+/// Whether the other end of a connection is closed, or a process has ended.
 bool is_closed(const raft::tcp_socket& socket) {
   pollfd wanted{socket.fd(), POLLIN, 0};
   return ::poll(&wanted, 1, 0) > 0;
@@ -62,7 +84,7 @@ bool shutdown_delay::await_predecessors(
   std::vector<raft::tcp_socket> connections;
   for (auto& x : resources_)
     if (auto socket = socket_for(x, &::connect); is_trusted(socket))
-      connections.push_back(std::move(socket));
+      connections.push_back(end_of_peer(std::move(socket)));
   if (!connections.empty())
     on_wait();
   return await([&] { return std::ranges::all_of(connections, &is_closed); },
@@ -82,11 +104,8 @@ void shutdown_delay::wait(std::chrono::milliseconds delay) {
 
 /// Whether there is a connection, and a trusted user has its other end.
 bool shutdown_delay::is_trusted(const raft::tcp_socket& connection) const {
-  ucred peer{};
-  socklen_t size = sizeof(peer);
-  return ::getsockopt(connection.fd(), SOL_SOCKET, SO_PEERCRED, &peer, &size)
-           == 0
-         && std::ranges::count(trusted_, peer.uid) > 0;
+  auto peer = peer_of(connection);
+  return peer && std::ranges::count(trusted_, peer->uid) > 0;
 }
 
 /// Closes waiting connections until one is that of a trusted user.
