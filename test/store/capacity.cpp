@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -295,4 +296,36 @@ TEST_CASE("a log that cannot grow keeps no entries, and asks for a snapshot") {
                  [&](const raft::status& x) { attempts = x.snapshot.failed; });
   sim.run_for(1s);
   CHECK(attempts > 0);
+}
+
+TEST_CASE("a leader writes few snapshots for a follower with a full disk") {
+  tally seen;
+  store_cluster cluster{1, {.age = 2s}, seen};
+  auto& sim = cluster.sim;
+  sim.start_all();
+  sim.run_for(10s);
+  auto voters = cluster.running_voters();
+  auto leader = voters.front();
+  auto follower = voters.back();
+  sim.fill_disk(follower, 0);
+  std::set<raft::index_t> whole;
+  auto writes = true;
+  cluster.repeat(20ms, [&] {
+    cluster.ask(leader, transaction{.success = {put_key{"a", "b"}}});
+    if (auto* x = sim.disk(leader).snapshots().newest(only_group);
+        x != nullptr && !x->is_checkpoint)
+      whole.insert(x->last.index);
+    return writes;
+  });
+  for (int i = 0; i < 12; ++i) {
+    raft::post_from_outside(cluster.process(leader)->group,
+                            raft::request_snapshot{.replaces_log = true});
+    sim.run_for(5s);
+  }
+  writes = false;
+  CHECK(whole.size() == 1);
+  sim.clear_disk(follower);
+  auto commit = sim.view(leader).commit_index;
+  CHECK(sim.run_until([&] { return sim.view(follower).commit_index >= commit; },
+                      20s));
 }

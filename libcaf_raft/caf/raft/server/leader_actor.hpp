@@ -182,6 +182,8 @@ private:
   /// before this time.
   time_point next_step_aside_;
   time_point may_ask_for_snapshot_at_{};
+  /// The same for followers whose disks are full.
+  time_point may_ask_for_full_peer_at_{};
 
   /// The last run of `tell_catalog_of_lag`.
   struct lag_check {

@@ -3,6 +3,7 @@
 #include "caf/raft/server/leader_actor.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 // Sends snapshots to followers that need compacted entries (§5.2).
@@ -18,14 +19,20 @@ constexpr int max_stalled_timeouts = 10;
 /// After this many, a leader that still has no whole snapshot asks for one again.
 constexpr int timeouts_between_requests = 10;
 
+/// A follower with a full disk seldom can store a snapshot, but a small one may free space
+/// there. By this time the snapshotter has closed the last one, which takes space here.
+constexpr auto pause_for_full_follower = std::chrono::minutes(2);
+
 } // namespace
 
 /// Writing the whole state is costly, so it is done only for a follower that answers.
 void leader_state::ask_for_whole_snapshot(const core::peer_record& peer,
                                           time_point time) {
   if (!leader_.state.snapshot || time < may_ask_for_snapshot_at_
+      || (peer.is_full && time < may_ask_for_full_peer_at_)
       || !core::was_heard(leader_, peer.id, time, cfg()))
     return;
+  may_ask_for_full_peer_at_ = time + pause_for_full_follower;
   auto patience = timeouts_between_requests * cfg().election_timeout;
   may_ask_for_snapshot_at_ = time + patience;
   notify_server(request_snapshot{.time_left = patience, .is_whole = true});
