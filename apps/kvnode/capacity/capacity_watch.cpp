@@ -87,11 +87,12 @@ std::vector<raft::finding> capacity_watch::news_of(const sample& x) {
                           });
   for (auto& y : findings) {
     auto old = logged_.find(y.code);
-    if (old != logged_.end()
+    auto is_worse = old != logged_.end() && y.level < old->second.level;
+    if (old != logged_.end() && !is_worse
         && (old->second.lasts
             || x.time < old->second.time + pause_between_mentions))
       continue;
-    logged_[y.code] = {x.time};
+    logged_[y.code] = {x.time, y.level};
     owes_all_clear_ = true;
     result.push_back(y);
   }

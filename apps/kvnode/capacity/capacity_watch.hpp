@@ -47,6 +47,7 @@ private:
 
   struct mention {
     caf::raft::time_point time;
+    caf::raft::log_level level;
     /// The finding has lasted since then.
     bool lasts = true;
   };

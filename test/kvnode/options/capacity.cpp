@@ -90,6 +90,15 @@ TEST_CASE("the limit of keys follows the memory, and that of data the disk") {
   CHECK(usual_max_data({.size = 6000 * mib}, 8000 * mib) == 1000 * mib);
 }
 
+TEST_CASE_FIXTURE(watched_member, "a finding that gets worse is logged again") {
+  store.shortage = {.members = 1};
+  CHECK(after(1s) != "");
+  CHECK(after(1s) == "");
+  store.shortage = {.members = 2, .stops_values = true};
+  CHECK(after(1s).find("all members refuse values") != std::string::npos);
+  CHECK(after(1s) == "");
+}
+
 TEST_CASE("a store is full if its only member lacks space") {
   capacity_report x;
   CHECK_FALSE(x.is_full());
