@@ -199,6 +199,25 @@ TEST_CASE("a removed learner learns of it even if the leader crashes at once") {
   }
 }
 
+TEST_CASE("a learner that is cut off forgets its leader, and finds it again") {
+  changing_cluster it{{}};
+  auto& sim = it.sim;
+  it.write();
+  auto learner = it.follower();
+  auto leader = sim.leader();
+  REQUIRE(change_at(sim, leader, {change_kind::demote, {{learner, ""}}})
+          == errc::none);
+  sim.run_for(10s);
+  auto term = sim.view(learner).term;
+  REQUIRE(sim.view(learner).leader == leader);
+  sim.network().cut(leader, learner);
+  sim.run_for(10s);
+  CHECK(sim.view(learner).leader == server_id{});
+  CHECK(sim.view(learner).term == term);
+  sim.network().mend(leader, learner);
+  CHECK(sim.run_until([&] { return sim.view(learner).leader == leader; }, 20s));
+}
+
 TEST_CASE(
   "each change is answered once even if the leader changes all the time") {
   cluster_settings cfg;

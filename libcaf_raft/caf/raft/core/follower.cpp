@@ -320,6 +320,11 @@ bool election_due(const follower& self, time_point now) {
          && may_campaign(self.state);
 }
 
+bool has_lost_leader(const follower& self, time_point now) {
+  return !self.sleeps && now >= self.election_deadline && self.state.leader
+         && !may_campaign(self.state);
+}
+
 time_point next_election_check(const follower& self, time_point now) {
   if (self.election_deadline > now)
     return self.election_deadline;

@@ -190,6 +190,9 @@ void on_candidacy(follower& self, const request_vote& msg, time_point now);
 /// Whether no leader was heard from for the whole timeout, and we may campaign.
 bool election_due(const follower& self, time_point now);
 
+/// The same for a member that may not campaign, and still names a leader.
+bool has_lost_leader(const follower& self, time_point now);
+
 /// When to look again whether an election is due. If it is overdue, that is
 /// soon: candidates that cannot win may begin one term after the other, and each
 /// term begins with this question. It is not at once, since the message that

@@ -121,6 +121,9 @@ public:
     auto delay = follower_.drains ? 2 * follower_.timeout : timespan{};
     if (core::election_due(follower_, now() - delay))
       campaign();
+    else if (core::has_lost_leader(follower_, now()))
+      // The next tenure knows no leader.
+      hand_off({.next = core::role_kind::follower});
   }
 
   void on(end_role msg) {
