@@ -78,6 +78,7 @@ private:
     if (x.name == "change" || x.name == "progress") {
       streams_without_news = 0;
       query_.from = std::max(query_.from, revision + 1);
+      to_.on_progress(query_.from);
     }
     if (x.name == "change" && is_new)
       return go_on_if(to_.on_change(json::parse(x.data)));

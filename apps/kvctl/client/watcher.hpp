@@ -25,6 +25,8 @@ struct watcher {
   std::function<bool(const json&)> on_change;
   /// Is called several times a second while there is a stream.
   std::function<bool()> on_time = [] { return true; };
+  /// Takes the first revision that the watch has not passed, whenever that grows.
+  std::function<void(uint64_t)> on_progress = [](uint64_t) {};
 };
 
 /// Gives each change once and in order. After a break it goes on at the next

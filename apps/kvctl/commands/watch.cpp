@@ -48,13 +48,14 @@ command_result watch(watch_query query, uint64_t limit, const options& opts,
   uint64_t changes = 0;
   auto is_printed = true;
   auto print = [&](const json& event) {
-    next = event.at("revision").get<uint64_t>() + 1;
     changes += event.at("changes").size();
     is_printed = env.print(opts.json ? change_lines(event)
                                      : change_rows(event));
     return is_printed && (limit == 0 || changes < limit);
   };
-  auto result = follow(query, opts, env, {.on_change = print});
+  auto result = follow(query, opts, env,
+                       {.on_change = print,
+                        .on_progress = [&](uint64_t x) { next = x; }});
   if (result.code == outcome::not_done)
     result.problem += fmt::format("; --from {} goes on from here", next);
   return is_printed ? result : command_result{outcome::not_done};

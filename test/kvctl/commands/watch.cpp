@@ -47,6 +47,12 @@ TEST_CASE("a watch goes on at the next member, without gap or repetition") {
           "2 GET /kv?watch&key=a&from=21"});
 }
 
+TEST_CASE("a quiet watch that fails names the revision that it had reached") {
+  streaming_store x{{"id: 20\nevent: progress\ndata: {}\n\n"}};
+  CHECK(x.run({"watch", "a", "--from", "2", "--timeout", "3s"})
+          .ends_with("--from 21 goes on from here"));
+}
+
 TEST_CASE("a watch without members fails after the timeout") {
   streaming_store x{{change_event(2)}};
   auto end = x.run({"watch", "--prefix", "--from", "2", "--previous",
