@@ -124,13 +124,16 @@ private:
     if (begin < renew_at_)
       return true;
     if (begin >= give_up_at_)
-      return fail({outcome::not_done, "the lease was not renewed in time"});
+      return fail({outcome::not_done,
+                   "the lease was not renewed in time" + why_not_renewed_});
     auto usual = opts_.timeout;
     opts_.timeout = std::min(usual, until(give_up_at_));
     auto renewed = ask(renew_request(lease_));
     opts_.timeout = usual;
     if (renewed.end.code == outcome::refused)
       return fail({outcome::not_done, "the lease has ended"});
+    auto& problem = renewed.end.problem;
+    why_not_renewed_ = problem.empty() ? "" : ". The last attempt: " + problem;
     if (renewed.end.code == outcome::done)
       note_renewal(renewed_at_ = begin);
     else
@@ -339,6 +342,8 @@ private:
   milliseconds ttl_{};
   lock_time renewed_at_ = lock_time::min();
   lock_time renew_at_;
+  /// The end of a sentence; empty after a renewal.
+  std::string why_not_renewed_;
   /// Without a renewal by then, the lock counts as lost.
   lock_time give_up_at_;
   std::string key_;

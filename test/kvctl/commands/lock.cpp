@@ -111,9 +111,11 @@ TEST_CASE("a lock keeps its lease while it waits and while the command runs") {
 TEST_CASE("a command is gone before a lease ends that cannot be renewed") {
   lock_stage x;
   x.fails_at = 6s;
-  CHECK(x.run({"lock", "n", "job"})
-        == "unknown||the lock is lost, so the command was stopped: the lease "
-           "was not renewed in time");
+  CHECK(
+    x.run({"lock", "n", "job"})
+      .starts_with(
+        "unknown||the lock is lost, so the command was stopped: the lease "
+        "was not renewed in time. The last attempt: not done: h:1: refused"));
   CHECK(x.events == "0 " + started + "17000 term; 20000 kill; ");
 }
 
