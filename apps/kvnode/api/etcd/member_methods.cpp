@@ -180,9 +180,11 @@ void change_member(rpc& call, const raft::change& x) {
         call.fail(error_of(y.code, y.text));
       else if (x.kind == raft::change_kind::promote
                && is_learner(y.members, x.members.front().id))
-        call.fail({grpc_code::deadline_exceeded,
-                   "the learner is not in sync with the leader. It will become "
-                   "a voter when it has caught up"});
+        call.fail(
+          {.code = grpc_code::deadline_exceeded,
+           .text = "the learner is not in sync with the leader. It will become "
+                   "a voter when it has caught up",
+           .is_outcome_unknown = true});
       else
         reply_to_change(call, x, y.members, before);
     };
