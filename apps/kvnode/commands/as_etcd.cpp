@@ -14,8 +14,10 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <iterator>
 
 namespace kvnode {
 
@@ -76,7 +78,9 @@ void write_automatic(const std::string& path, raft::tls_purpose purpose,
 }
 
 /// As in etcd, these encrypt, but prove nothing.
-void add_automatic_certificates(flag_set& flags) {
+/// @returns Warnings for the log.
+std::vector<std::string> add_automatic_certificates(flag_set& flags) {
+  std::vector<std::string> warnings;
   if (flags.is_on("auto-tls") && serves_https(flags)
       && flags.get("cert-file").empty()) {
     make_data_dir(flags);
@@ -99,8 +103,8 @@ void add_automatic_certificates(flag_set& flags) {
                            "set --peer-cert-file and --peer-key-file instead"};
     make_data_dir(flags);
     auto path = data_dir_of(flags) + "/auto-peer";
-    tell(STDERR_FILENO, raft::log_level::warning,
-         "with --peer-auto-tls, everyone can pose as a member");
+    warnings.emplace_back(
+      "with --peer-auto-tls, everyone can pose as a member");
     if (!std::filesystem::exists(path + ".crt")
         || !flags.get("initial-advertise-peer-urls").empty())
       write_automatic(path, raft::tls_purpose::members, {peer_url_of(flags)});
@@ -108,6 +112,7 @@ void add_automatic_certificates(flag_set& flags) {
     flags.set("peer-key-file", path + ".key");
     flags.set("peer-trusted-ca-file", path + "-ca.crt");
   }
+  return warnings;
 }
 
 void warn_of_overridden_variables(const argument_list& translated,
@@ -146,11 +151,12 @@ options options_as_etcd(const argument_list& args,
       fmt::format("etcd Version: {}\nkvnode Version: " CAF_RAFT_VERSION "\n",
                   etcd::etcd_version)};
   check_directory(data_dir_of(flags));
-  add_automatic_certificates(flags);
+  auto warnings = add_automatic_certificates(flags);
   auto translated = options_for(flags);
   auto early = parse_translated(translated, variables);
   set_log_style({early.format, {}});
-  for (const auto& x : warnings_about(flags))
+  std::ranges::move(warnings_about(flags), std::back_inserter(warnings));
+  for (const auto& x : warnings)
     tell(STDERR_FILENO, raft::log_level::warning, x);
   auto place = place_of_member(flags, variables);
   make_data_dir(flags);
