@@ -287,24 +287,22 @@ TEST_CASE("a recovery that goes back also considers the folders of repairs") {
   write_until_done(servers, "a", "1");
   read_until_answered(servers, 2, "a");
   servers.kill(2);
-  auto home = servers.data_dir(2);
-  auto partial = home + "-partial";
-  std::filesystem::copy(home, partial,
+  // This cluster elects no leader, so its members have no entries.
+  cluster next{{.args = {"--election-timeout", "600s"}}};
+  next.start_all();
+  await("the next cluster", [&] {
+    return next.log_of(2).find("joined cluster") != std::string::npos;
+  });
+  next.kill_all();
+  // A repair had set the full copy aside, and had fetched only a part again.
+  auto home = next.data_dir(2);
+  std::filesystem::copy(servers.data_dir(2), home + "/before-recovery-1",
                         std::filesystem::copy_options::recursive);
   servers.start(2);
   write_until_done(servers, "b", "2");
   read_until_answered(servers, 2, "b");
   servers.kill_all();
-  // A repair has set the full copy aside, and has fetched only a part again.
-  std::filesystem::rename(home, partial + "/damaged-1");
-  std::filesystem::rename(partial, home);
-  REQUIRE(
-    run_line("kvnode recover --set-aside-for 0123456789abcdef " + home).status
-    == 0);
-  servers.give_arguments(2, {"--join", "--cluster-id", "0123456789abcdef"});
-  servers.start(2);
-  await("the start", [&] { return servers.status(2).has_value(); });
-  servers.kill(2);
+  std::filesystem::rename(servers.data_dir(2), home + "/damaged-1");
   run_line(
     fmt::format("kvnode recover --dry-run {0} {0}/before-recovery-1", home))
     .says("had all 2 keys");
