@@ -77,19 +77,31 @@ void true_history::elected(raft::term_t term, raft::time_point now) {
 
 // -- keys ---------------------------------------------------------------------
 
-/// @returns False if the store has a damaged value.
+/// @returns False if a value that this entry has written is damaged.
 bool true_history::note_keys(raft::state_machine& store, version_t index,
                              raft::time_point now) {
   constexpr std::string_view zero{"\0", 1};
-  state after{.since = now,
-              .answer = store.query(encode_request(
-                transaction{.success = {read_keys{.keys = {zero, zero}}}},
-                {.is_trusted = true}))};
-  auto found = result_in(after.answer);
+  state after{.since = now};
+  auto read = [&](const transaction& x) {
+    after.answer = store.query(encode_request(x, {.is_trusted = true}));
+    return result_in(after.answer);
+  };
+  key_range all{zero, zero};
+  auto found = read({.success = {read_keys{.keys = all}}});
+  // The clients of this member may hear of the entry before another member applies it.
+  if (found.error == store_error::value_damaged && !states_.empty())
+    found = read({.success = {read_keys{.keys = all, .min_modified = index},
+                              read_keys{.keys = all, .keys_only = true}}});
   if (found.error == store_error::value_damaged)
     return false;
-  for (auto& x : found.transaction.parts.at(0).records)
+  auto& parts = found.transaction.parts;
+  for (auto& x : parts.at(0).records)
     after.keys.emplace(x.key, x);
+  for (auto x : parts.back().records)
+    if (!after.keys.contains(x.key)) {
+      x.value = states_.rbegin()->second.keys.at(x.key).value;
+      after.keys.emplace(x.key, x);
+    }
   check_sum(after);
   auto is_first = states_.empty();
   if (!is_first)
