@@ -113,3 +113,17 @@ TEST_CASE("a subscriber that misses a command or gets it twice is detected") {
     CHECK(!f.rules.violation());
   }
 }
+
+TEST_CASE("a query is blamed only if both states around it could be read") {
+  fixture f;
+  auto query = to_bytes("q");
+  auto observe = [&](std::optional<bytes> before, std::optional<bytes> after) {
+    f.rules.on_queried(one, server_id{1},
+                       {query, std::move(before), std::move(after)});
+  };
+  observe(std::nullopt, to_bytes("a"));
+  observe(to_bytes("a"), std::nullopt);
+  CHECK(!f.rules.violation());
+  observe(to_bytes("a"), to_bytes("b"));
+  CHECK(f.complains_of("a query changes the state"));
+}

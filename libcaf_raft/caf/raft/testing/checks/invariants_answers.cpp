@@ -101,7 +101,8 @@ void invariants::on_queried(group_id id, server_id member,
                                input.commands.end());
     view.commands_in_state = input.commands.size() - static_cast<size_t>(later);
   }
-  if (seen.before != seen.after)
+  // A view may be postponed on one side only, which says nothing of the state.
+  if (seen.before && seen.after && seen.before != seen.after)
     complain(fmt::format("a query changes the state of member {}: only this "
                          "member runs it, so the members differ from then on. "
                          "The query is {}. {}",
