@@ -298,34 +298,95 @@ TEST_CASE("a log that cannot grow keeps no entries, and asks for a snapshot") {
   CHECK(attempts > 0);
 }
 
-TEST_CASE("a leader writes few snapshots for a follower with a full disk") {
-  tally seen;
-  store_cluster cluster{1, {.age = 2s}, seen};
-  auto& sim = cluster.sim;
-  sim.start_all();
-  sim.run_for(10s);
-  auto voters = cluster.running_voters();
-  auto leader = voters.front();
-  auto follower = voters.back();
-  sim.fill_disk(follower, 0);
-  std::set<raft::index_t> whole;
-  auto writes = true;
-  cluster.repeat(20ms, [&] {
-    cluster.ask(leader, transaction{.success = {put_key{"a", "b"}}});
-    if (auto* x = sim.disk(leader).snapshots().newest(only_group);
-        x != nullptr && !x->is_checkpoint)
-      whole.insert(x->last.index);
-    return writes;
-  });
-  for (int i = 0; i < 12; ++i) {
-    raft::post_from_outside(cluster.process(leader)->group,
-                            raft::request_snapshot{.replaces_log = true});
-    sim.run_for(5s);
+namespace {
+
+/// A follower with a full disk falls behind the leader's log while a client writes.
+struct full_follower {
+  full_follower() {
+    sim.start_all();
+    sim.run_for(10s);
+    auto voters = cluster.running_voters();
+    leader = voters.front();
+    follower = voters.back();
+    sim.fill_disk(follower, 0);
+    cluster.repeat(20ms, [this] {
+      if (writes)
+        cluster.ask(leader, transaction{.success = {put_key{"a", "b"}}});
+      return true;
+    });
   }
-  writes = false;
+
+  /// Looks after each step, since a checkpoint soon replaces a whole snapshot.
+  void watch_for(raft::timespan time) {
+    sim.run_until(
+      [this] {
+        if (auto* x = sim.disk(leader).snapshots().newest(only_group);
+            x != nullptr && !x->is_checkpoint)
+          whole.insert(x->last.index);
+        return false;
+      },
+      time);
+  }
+
+  void compact(int times) {
+    for (int i = 0; i < times; ++i) {
+      raft::post_from_outside(cluster.process(leader)->group,
+                              raft::request_snapshot{.replaces_log = true});
+      watch_for(5s);
+    }
+    writes = false;
+  }
+
+  bool catches_up() {
+    sim.clear_disk(follower);
+    auto commit = sim.view(leader).commit_index;
+    return sim.run_until(
+      [&] { return sim.view(follower).commit_index >= commit; }, 20s);
+  }
+
+  tally seen;
+  /// The snapshots that the leader has written for the follower.
+  std::set<raft::index_t> whole;
+  bool writes = true;
+  server_id leader;
+  server_id follower;
+  store_cluster cluster{1, {.age = 2s}, seen};
+  raft::testing::sim_cluster& sim = cluster.sim;
+};
+
+} // namespace
+
+TEST_CASE_FIXTURE(
+  full_follower,
+  "a leader writes few snapshots for a follower with a full disk") {
+  compact(12);
   CHECK(whole.size() == 1);
-  sim.clear_disk(follower);
-  auto commit = sim.view(leader).commit_index;
-  CHECK(sim.run_until([&] { return sim.view(follower).commit_index >= commit; },
-                      20s));
+  CHECK(catches_up());
+}
+
+TEST_CASE_FIXTURE(
+  full_follower,
+  "a refused snapshot is replaced once after the state has changed") {
+  sim.run_for(1s);
+  writes = false;
+  compact(1);
+  REQUIRE(whole.size() == 1);
+  cluster.ask(leader, transaction{.success = {put_key{"a", ""}}});
+  watch_for(7min);
+  CHECK(whole.size() == 2);
+  CHECK(catches_up());
+}
+
+TEST_CASE_FIXTURE(full_follower,
+                  "a leader in doubt does not send even a stored snapshot") {
+  sim.run_for(1s);
+  writes = false;
+  compact(1);
+  REQUIRE(whole.size() == 1);
+  auto& comparisons = cluster.process(leader)->content->comparisons();
+  comparisons.set_in_doubt(true);
+  sim.run_for(1s);
+  CHECK_FALSE(catches_up());
+  comparisons.set_in_doubt(false);
+  CHECK(catches_up());
 }

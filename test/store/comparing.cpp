@@ -1,7 +1,6 @@
 // Members compare their states in simulated clusters (docs/operate/comparing.md).
 
 #include "caf/raft/testing/swarm_faults.hpp"
-#include "kvnode/store/sparing_view.hpp"
 #include "seeds.hpp"
 #include "store/support/comparing_cluster.hpp"
 #include "store/support/incidents.hpp"
@@ -182,8 +181,7 @@ TEST_CASE("a member that had diverged serves only after a new comparison") {
   CHECK(x.rebuilt == std::vector{ids[0]});
 }
 
-TEST_CASE(
-  "a member in doubt neither keeps the leadership nor sends its state") {
+TEST_CASE("a member in doubt does not keep the leadership") {
   comparing_cluster x{five_members, 0s};
   x.watch();
   auto wrong = x.sim.leader();
@@ -198,10 +196,6 @@ TEST_CASE(
   CHECK(conclusion_of(x.news_at(wrong).verdict) == comparison_result::split);
   CHECK(x.sim.leader() != wrong);
   CHECK(x.news_at(wrong).is_wrong);
-  raft::bytes part;
-  auto& content = *x.cluster.process(wrong)->content;
-  sparing_view snapshot{content.state(), content.comparisons()};
-  CHECK_THROWS_AS(snapshot.read(part, 1), raft::in_machine::snapshot_postponed);
 }
 
 TEST_CASE("without a majority for one hash, no member is rebuilt") {

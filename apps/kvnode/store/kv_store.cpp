@@ -170,8 +170,7 @@ std::optional<raft::bytes> kv_store::run_query(origin query) {
 std::unique_ptr<raft::state_view> kv_store::view() {
   // With checkpoints, only another member needs this snapshot, and it can wait.
   if (content_->version() > 3)
-    return std::make_unique<sparing_view>(content_->state(),
-                                          content_->comparisons());
+    return std::make_unique<sparing_view>(content_->state());
   return std::make_unique<kv_view>(content_->state());
 }
 
@@ -189,6 +188,13 @@ std::unique_ptr<raft::state_view> kv_store::take_checkpoint() {
 
 void kv_store::checkpoint_stored() {
   content_->folder()->keep_only(listed_files_);
+}
+
+std::function<bool()> kv_store::test_of_doubt() const {
+  return [weak = std::weak_ptr{content_}] {
+    auto content = weak.lock();
+    return !content || content->comparisons().is_wrong();
+  };
 }
 
 std::unique_ptr<raft::state_loader> kv_store::checkpoint_loader() {

@@ -121,6 +121,7 @@ private:
 
   std::unique_ptr<raft::state_view> take_checkpoint() override;
   void checkpoint_stored() override;
+  std::function<bool()> test_of_doubt() const override;
 
   // These return nothing if the reader has missed values.
   std::optional<raft::bytes> run_command(origin entry);

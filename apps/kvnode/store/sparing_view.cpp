@@ -4,19 +4,14 @@
 
 namespace kvnode {
 
-sparing_view::sparing_view(const std::shared_ptr<kv_state>& of,
-                           const comparison_table& comparisons)
-  : comparisons_(comparisons),
-    folder_(of->values->folder()),
+sparing_view::sparing_view(const std::shared_ptr<kv_state>& of)
+  : folder_(of->values->folder()),
     needed_(of->live_bytes() + of->history.bytes() + of->history.name_bytes()),
     keys_(of) {
   folder_.measure_space();
 }
 
 bool sparing_view::read(raft::bytes& to, size_t wanted) {
-  if (comparisons_.is_wrong())
-    throw raft::in_machine::snapshot_postponed{
-      "the state of this member has diverged, so no other member gets it"};
   if (folder_.lacks_space(std::exchange(needed_, 0)))
     throw raft::in_machine::snapshot_postponed{
       "the disk has no room for a copy of the store, which another member "

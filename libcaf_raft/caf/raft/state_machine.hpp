@@ -140,6 +140,13 @@ public:
   /// `state_machine::applied_index` has reached the checkpoint. The loader must throw if the
   /// machine's disk lacks that state. This counts as damage.
   virtual std::unique_ptr<state_loader> checkpoint_loader() = 0;
+
+  /// Returns a function that tells on any thread whether this member's state may be wrong.
+  /// Meanwhile the member sends no snapshots, not even stored ones. Called once, and the
+  /// function may outlive the machine. Null, as by default: the state is never in doubt.
+  virtual std::function<bool()> test_of_doubt() const {
+    return nullptr;
+  }
 };
 
 } // namespace in_machine

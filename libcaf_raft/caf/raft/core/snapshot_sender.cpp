@@ -60,8 +60,10 @@ bool snapshot_sender::on_result(uint64_t next, uint64_t question,
   if (next > head_->chunks())
     return false;
   last_sign_ = now;
-  if (next > stored_)
+  if (next > stored_) {
     last_progress_ = now;
+    is_refused_ = false;
+  }
   // The answer may show that we were wrong about the chunks on their way, or did
   // not know.
   auto shows_loss = [&](auto& x) {
@@ -93,6 +95,7 @@ void snapshot_sender::continue_at(uint64_t next) {
 }
 
 void snapshot_sender::on_disk_full(time_point now) {
+  is_refused_ = true;
   last_sign_ = now;
   on_reset();
   // Ask again after the usual time.

@@ -55,6 +55,11 @@ public:
   /// Chunks in flight may be lost: the follower is asked again.
   void on_reset();
 
+  /// Returns whether the follower has run out of space, and has stored no chunk since.
+  bool is_refused() const {
+    return is_refused_;
+  }
+
   uint64_t stored_chunks() const {
     return stored_;
   }
@@ -71,6 +76,7 @@ private:
   snapshot_head_ptr head_;
   /// Whether it is known which chunks the follower has.
   bool known_ = false;
+  bool is_refused_ = false;
   /// The follower has the chunks before this one.
   uint64_t stored_ = 0;
   /// The next chunk to read, and the next one to send.

@@ -130,8 +130,10 @@ server_actor node_runtime::add_group(group_settings cfg) {
   auto types
     = to_string(announcement{setup->versions, setup->skipped, setup->types});
   setup->applied_by_machine = cfg.machine->applied_index();
-  if (auto* own = cfg.machine->own_checkpoints())
+  if (auto* own = cfg.machine->own_checkpoints()) {
     setup->checkpoints_from = own->first_version();
+    setup->is_state_in_doubt = own->test_of_doubt();
+  }
   auto where = next_thread(sys_, group_threads_, cfg_.group_threads,
                            cfg_.node.place);
   setup->role_place = setup->applier_place = where;

@@ -120,6 +120,8 @@ private:
   // -- leader_snapshots.cpp ---------------------------------------------------
 
   void ask_for_whole_snapshot(const core::peer_record& peer, time_point time);
+  bool may_send_snapshots();
+  void replace_refused_snapshot(core::peer_record& peer, time_point time);
   void send_snapshot(core::peer_record& peer);
   void send_chunk(server_id peer, const snapshot_head& head, uint64_t number,
                   const chunk_ptr& chunk, uint64_t question = 0);
@@ -184,6 +186,8 @@ private:
   time_point may_ask_for_snapshot_at_{};
   /// The same for followers whose disks are full.
   time_point may_ask_for_full_peer_at_{};
+  /// The log has said that snapshots are held back.
+  bool holds_back_snapshots_ = false;
 
   /// The last run of `tell_catalog_of_lag`.
   struct lag_check {

@@ -38,8 +38,38 @@ void leader_state::ask_for_whole_snapshot(const core::peer_record& peer,
   notify_server(request_snapshot{.time_left = patience, .is_whole = true});
 }
 
+bool leader_state::may_send_snapshots() {
+  auto is_in_doubt = env_.is_state_in_doubt && env_.is_state_in_doubt();
+  if (!std::exchange(holds_back_snapshots_, is_in_doubt) && is_in_doubt)
+    setup_.say.warning("another member needs a snapshot, but gets none from "
+                       "this member, whose state may be wrong");
+  return !is_in_doubt;
+}
+
+/// The state may have shrunk since the snapshot that does not fit on the follower's disk.
+void leader_state::replace_refused_snapshot(core::peer_record& peer,
+                                            time_point time) {
+  auto refused = peer.snapshot->head()->last.index;
+  // A new snapshot would end that transfer.
+  auto is_receiving = [&](const auto& x) {
+    return x.second.snapshot && !x.second.snapshot->is_refused()
+           && core::was_heard(leader_, x.first, time, cfg());
+  };
+  if (auto newest = core::snapshot_to_send(leader_.state);
+      newest && newest->last.index > refused)
+    peer.snapshot.reset();
+  else if (leader_.state.commit_index > refused
+           && time >= may_ask_for_full_peer_at_
+           && std::ranges::none_of(leader_.peers, is_receiving))
+    ask_for_whole_snapshot(peer, time);
+}
+
 void leader_state::send_snapshot(core::peer_record& peer) {
+  if (!may_send_snapshots())
+    return peer.snapshot.reset();
   auto time = now();
+  if (peer.snapshot && peer.snapshot->is_refused())
+    replace_refused_snapshot(peer, time);
   // A snapshot that was begun goes on as long as the entries after it are in the
   // log.
   if (!peer.snapshot
@@ -50,6 +80,7 @@ void leader_state::send_snapshot(core::peer_record& peer) {
       return ask_for_whole_snapshot(peer, time);
     }
     may_ask_for_snapshot_at_ = {};
+    may_ask_for_full_peer_at_ = time + pause_for_full_follower;
     setup_.say.info("member " + to_string(peer.id)
                     + " needs entries that were compacted: sending snapshot "
                     + to_string(newest->last));

@@ -54,6 +54,8 @@ struct server_setup : catalog_setup {
   index_t applied_by_machine;
   /// Its `checkpoints::first_version`; zero if it has no checkpoints.
   uint64_t checkpoints_from = 0;
+  /// Its `checkpoints::test_of_doubt`; may be null.
+  std::function<bool()> is_state_in_doubt;
   /// The description of its types; empty if they are not checked.
   std::string types;
   in_machine::versions versions{};

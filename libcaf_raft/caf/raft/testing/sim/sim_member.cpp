@@ -283,6 +283,10 @@ private:
     return machine_->own_checkpoints()->first_version();
   }
 
+  std::function<bool()> test_of_doubt() const override {
+    return machine_->own_checkpoints()->test_of_doubt();
+  }
+
   // After a crash, the machine must not touch its disk any more.
 
   std::unique_ptr<state_view> take_checkpoint() override {
