@@ -87,6 +87,11 @@ std::string action_of(server_id new_leader) {
            : "move the leadership";
 }
 
+std::string action_of(http_method method, std::string_view route) {
+  return fmt::format("{} {}{}", name_of(method), route,
+                     route.ends_with('/') ? "*" : "");
+}
+
 // -- audit_log ----------------------------------------------------------------
 
 void audit_log::write(const audit_line& x) {

@@ -55,6 +55,10 @@ std::string action_of(const raft::change& x);
 /// Returns the action of a transfer of leadership.
 std::string action_of(server_id new_leader);
 
+/// Returns the action of a refused request.
+/// @param route The path of its route. The request's own path may have a key or a value.
+std::string action_of(http_method method, std::string_view route);
+
 /// Passes lines on, and counts repeated refusals instead. Any thread may use it.
 class audit_log {
 public:

@@ -48,6 +48,8 @@ void call_site::request(group_request&& what, reply_handler&& then,
 
 void call_site::start(plan& todo, std::string_view body) {
   group_ = todo.group;
+  if (todo.has_token)
+    use_ = std::move(todo.use);
   call_ = todo.open(*this);
   if (!call_) {
     // Its steps share the time of one request.
@@ -101,6 +103,16 @@ void call_site::audit(const std::shared_ptr<audit_entry>& entry) {
   entry->begin(table_.cfg_.audit, table_.owner_.client_address());
   if (!audit_)
     audit_ = entry;
+}
+
+/// The rights of a user are replicated, so only the group can refuse some requests.
+void call_site::audit_answer(const http_answer& x) {
+  if (audit_)
+    audit_->end(x);
+  else if (!use_.route.empty() && (x.status == 401 || x.status == 403))
+    audit(
+      audit_refusal(action_of(use_.method, use_.route), use_.token,
+                    x.status == 401 ? token_is_invalid : token_lacks_rights));
 }
 
 bool call_site::can_go_on() const {

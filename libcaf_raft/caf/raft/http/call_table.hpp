@@ -121,6 +121,10 @@ protected:
   /// The same, and destroys this object, too.
   void release();
 
+  /// Tells the audit log how the request has ended.
+  void audit_answer(const http_answer& x);
+
+  token_use use_;
   /// Gets the outcome of the call; may be null.
   std::shared_ptr<audit_entry> audit_;
   /// May be null: see `plan::open`.

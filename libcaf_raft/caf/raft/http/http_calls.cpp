@@ -42,8 +42,7 @@ public:
   void answer(const http_answer& whole) override {
     if (has_ended())
       return;
-    if (audit_)
-      audit_->end(whole);
+    audit_answer(whole);
     if (is_stream_)
       session_.queue_.end(id_, is_chunked_ ? "0\r\n\r\n" : "", output());
     else if (auto timed = with_timing(whole))

@@ -7,10 +7,19 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
 namespace caf::raft::admin {
+
+/// What the audit log says of a request if its call refuses the token.
+struct token_use {
+  std::string token{};
+  http_method method{};
+  /// The path of the route. Points into the `route_options`.
+  std::string_view route{};
+};
 
 /// How to serve a request for a route: with an answer, or by a call. Making a plan has
 /// no effect, since the request may have to wait, or may still be refused.
@@ -52,6 +61,8 @@ struct plan {
   /// Header lines for the page of another origin that has asked. Points into the
   /// `route_options`.
   std::string_view cors{};
+  /// Empty if the client has shown no valid token.
+  token_use use{};
 };
 
 /// Plans a request that only reads.

@@ -181,8 +181,7 @@ void route_stream::send_head(std::string_view text, bool has_body) {
 void route_stream::answer(const http_answer& whole) {
   if (has_ended())
     return;
-  if (audit_)
-    audit_->end(whole);
+  audit_answer(whole);
   if (!has_responded_) {
     session_.own_.count_answer(method_, whole.status);
     auto timed = with_timing(whole);

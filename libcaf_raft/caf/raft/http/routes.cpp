@@ -53,14 +53,12 @@ plan preflight(const routing::methods& allowed, const query_string& query,
   return result;
 }
 
-/// Refuses a request for its token. The audit log gets the route and not the
-/// path, which may have a key or a value.
+/// Refuses a request for its token.
 plan refuse_token(http_answer answer, const route_row& found,
                   http_method method, const permission& client) {
   plan result{std::move(answer)};
   result.audit
-    = audit_refusal(fmt::format("{} {}{}", name_of(method), found.path,
-                                found.path.ends_with('/') ? "*" : ""),
+    = audit_refusal(action_of(method, found.path),
                     client.token != nullptr ? client.token->name : "",
                     client.refusal ? client.reason : token_lacks_rights);
   return result;
@@ -83,8 +81,10 @@ plan plan_if_allowed(const route_row& found, routed_request x) {
                   : plan{refuse_keys(x.prefix())};
   if (is_forbidden(result))
     result = refuse_token(*result.answer, found, method, allowed);
-  else if (x.token != nullptr)
+  else if (x.token != nullptr) {
     result.has_token = true;
+    result.use = {x.token->name, method, found.path};
+  }
   if (result.audit && x.token != nullptr)
     result.audit->set_token(x.token->name);
   return result;

@@ -240,6 +240,21 @@ TEST_CASE_FIXTURE(
   check("etcdserverpb.Maintenance/MoveLeader, token 'app'", denied);
 }
 
+TEST_CASE_FIXTURE(audit_fixture, "a refusal by the store is logged, too") {
+  auto answer_with = [&](store_error why) {
+    send("POST /txn", "app", R"({"then":{"delete":"private"}})");
+    raft::outcome result;
+    result.answer = encode_result(store_result{.error = why});
+    http->calls().on(asked.back().id, result);
+    return take();
+  };
+  CHECK(answer_with(store_error::denied)
+        == "POST /txn, token 'app': refused: the token does not allow this");
+  CHECK(answer_with(store_error::session_ended)
+        == "POST /txn, token 'app': refused: the token is not valid");
+  CHECK(answer_with(store_error::compacted).empty());
+}
+
 TEST_CASE_FIXTURE(audit_fixture,
                   "repeated refusals are counted, whatever their port") {
   for (int port = 1; port <= 5; ++port)
