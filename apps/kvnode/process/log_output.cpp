@@ -42,9 +42,7 @@ std::string notice_for(int fd, raft::log_level level, std::string_view text) {
 program_output& shared_output() {
   static auto* result = new program_output{[](size_t dropped) {
     return notice_for(STDERR_FILENO, raft::log_level::warning,
-                      fmt::format("kvnode: dropped {} lines here, because "
-                                  "nobody read this log",
-                                  dropped));
+                      program_output::loss_text(dropped));
   }};
   return *result;
 }

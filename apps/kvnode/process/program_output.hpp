@@ -16,7 +16,8 @@ namespace raft = caf::raft;
 
 /// Writes lines to stdout and stderr from its own thread, so that a terminal,
 /// container or log shipper that stops reading does not block the member. Lines
-/// beyond `max_waiting` are dropped; the next line says how many.
+/// beyond `max_waiting` are dropped, and so are those that cannot be written, as on a full
+/// disk. A notice in their place says how many.
 class program_output {
 public:
   /// Limit of the text that waits to be written, in bytes.
@@ -24,6 +25,9 @@ public:
 
   /// Returns the line that tells how many lines were dropped.
   using notice_maker = std::function<std::string(size_t dropped)>;
+
+  /// Returns the words of that line.
+  static std::string loss_text(size_t dropped);
 
   explicit program_output(notice_maker make_notice = &usual_notice);
 
@@ -45,21 +49,27 @@ public:
 private:
   static std::string usual_notice(size_t dropped);
 
+  struct item {
+    int fd;
+    std::string text;
+    /// How many lines there was no room for after these.
+    size_t dropped = 0;
+  };
+
   /// Shared with the thread, which may still be blocked when this object is
   /// destroyed.
   struct state {
     std::mutex mutex;
     std::condition_variable changed;
-    std::deque<std::pair<int, std::string>> lines;
+    std::deque<item> lines;
     size_t waiting = 0;
-    size_t dropped = 0;
     bool writing = false;
     bool over = false;
   };
 
-  static void run(const std::shared_ptr<state>& shared);
+  static void run(const std::shared_ptr<state>& shared,
+                  const notice_maker& make_notice);
 
-  notice_maker make_notice_;
   std::shared_ptr<state> state_ = std::make_shared<state>();
 };
 
