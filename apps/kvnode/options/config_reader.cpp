@@ -24,12 +24,24 @@ struct file_line {
   std::string text;
   /// The text without comment and surrounding white space.
   std::string content;
+  /// No option precedes it. So the file may be another one, such as a file of secrets.
+  bool is_first = false;
 };
 
 [[noreturn]] void refuse_line(const file_line& line, std::string_view reason) {
-  throw CLI::FileError{fmt::format("configuration file, line {}: {}: {}",
-                                   line.number, reason, trimmed(line.text)),
-                       CLI::ExitCodes::FileError};
+  auto text = fmt::format("configuration file, line {}: {}", line.number,
+                          reason);
+  if (!line.is_first)
+    text += fmt::format(": {}", trimmed(line.text));
+  throw CLI::FileError{text, CLI::ExitCodes::FileError};
+}
+
+/// A secret in base64 ends with `=`, too.
+[[noreturn]] void refuse_name(const file_line& line, const std::string& name) {
+  auto value = line.content.substr(line.content.find('=') + 1);
+  refuse_line(line, line.is_first && value.find_first_not_of('=') == value.npos
+                      ? "expected NAME = VALUE"
+                      : fmt::format("unknown option '{}'", name));
 }
 
 /// Returns the part of the line before a comment.
@@ -60,6 +72,7 @@ public:
     file_line result;
     while (std::getline(text_, result.text)) {
       result.number = ++number_;
+      result.is_first = is_first_;
       auto first = trimmed(result.text).substr(0, 1);
       // Comments need not be UTF-8.
       if (first.empty() || first == "#" || first == ";")
@@ -67,6 +80,7 @@ public:
       result.content = trimmed(without_comment(result));
       if (!is_utf8(result.content))
         refuse_line(result, "the text is not UTF-8; save the file as UTF-8");
+      is_first_ = false;
       return result;
     }
     return std::nullopt;
@@ -75,6 +89,7 @@ public:
 private:
   std::istringstream text_;
   size_t number_ = 0;
+  bool is_first_ = true;
 };
 
 bool is_quote(char c) {
@@ -164,7 +179,7 @@ config_reader::from_config(std::istream& from) const {
     if (name.empty() || (equals == line->content.npos && !is_flag))
       refuse_line(*line, "expected NAME = VALUE");
     if (!option || !option->get_configurable())
-      refuse_line(*line, fmt::format("unknown option '{}'", name));
+      refuse_name(*line, name);
     // A list may be given on several consecutive lines.
     auto goes_on = is_list && !result.empty() && result.back().name == name;
     auto [first, is_new] = seen.emplace(name, line->number);

@@ -249,3 +249,16 @@ TEST_CASE("an error in a file names the number and the text of the line") {
     CHECK(text.find(x.reason) != text.npos);
   }
 }
+
+TEST_CASE("an error does not repeat a file of secrets") {
+  for (const auto* secret : {"hunter2", "a hunter2", "hunter2==", "hunter2=\n",
+                             "PASSWORD=hunter2", "a=hunter2#", "hunter2\xe9"}) {
+    temporary_file file{std::string{"# A comment.\n"} + secret};
+    auto result = parse_command_line({"--config", file.name()});
+    REQUIRE_FALSE(result);
+    auto& text = result.error().text;
+    CAPTURE(text);
+    CHECK(text.find("line 2") != text.npos);
+    CHECK(text.find("hunter2") == text.npos);
+  }
+}
