@@ -33,7 +33,7 @@ founder alone(uint64_t id) {
 
 /// What member 1 has stored after it has proposed a cluster of itself and member 2.
 founding_record after_proposal() {
-  ballot first{1, incarnation_of(1)};
+  founding_ballot first{1, incarnation_of(1)};
   proposed_cluster x{first, cluster_id{77}, conf({1, 2, 3})};
   x.initial.members[2].incarnation = absent_incarnation;
   return {first, {x}};
@@ -69,12 +69,12 @@ TEST_CASE(
 
 TEST_CASE("a member reports only what is durable") {
   founding x{founder_of(2), {}};
-  ballot theirs{1, incarnation_of(1)};
+  founding_ballot theirs{1, incarnation_of(1)};
   x.hear(member_sender(1), founding_report{{}, theirs});
   auto step = x.next(t0, t0, 0);
   REQUIRE(step.to_store);
   CHECK(step.to_store->promised == theirs);
-  CHECK(x.report().promised == ballot{});
+  CHECK(x.report().promised == founding_ballot{});
   CHECK_FALSE(x.next(t0 + 1min, t0, 0).to_store);
   x.on_stored();
   CHECK(x.report().promised == theirs);

@@ -210,7 +210,7 @@ bool founding::can_elect(const proposed_cluster& x) const {
 
 std::optional<founding_record> founding::follow_others() const {
   auto result = stored_;
-  auto newest = accepted() != nullptr ? accepted()->number : ballot{};
+  auto newest = accepted() != nullptr ? accepted()->number : founding_ballot{};
   auto highest = stored_.promised;
   for (const auto& [id, x] : allies()) {
     if (!x.report)
@@ -317,7 +317,7 @@ std::optional<timespan> founding::pause_before_ballot() const {
 }
 
 founding_record founding::begin_ballot() const {
-  ballot next{stored_.promised.round + 1, cfg_.self.incarnation};
+  founding_ballot next{stored_.promised.round + 1, cfg_.self.incarnation};
   if (!begins_alone())
     return {next, stored_.accepted};
   // The others are learners, which become voters by themselves.

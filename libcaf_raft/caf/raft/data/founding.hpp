@@ -25,18 +25,18 @@ constexpr first_state_id state_of_cluster(cluster_id restored) {
 }
 
 /// One attempt to found a cluster. Later attempts compare greater.
-struct ballot {
+struct founding_ballot {
   /// Zero before the first attempt.
   uint64_t round = 0;
   /// The directory of the member that makes the attempt.
   incarnation_t owner{};
 
-  auto operator<=>(const ballot&) const = default;
+  auto operator<=>(const founding_ballot&) const = default;
 };
 
 /// A cluster that may come into being.
 struct proposed_cluster {
-  ballot number{};
+  founding_ballot number{};
   cluster_id cluster{};
   configuration initial{};
   /// The entry that stands for the restored state; 0@0 if the cluster begins empty.
@@ -52,7 +52,7 @@ struct proposed_cluster {
 /// What a member has stored about the founding of its cluster.
 struct founding_record {
   /// The member accepts no proposal of an earlier ballot.
-  ballot promised{};
+  founding_ballot promised{};
   /// The newest proposal that it has accepted for each list of members and first state with
   /// which it was started. A start with other options must not make it forget one.
   std::vector<proposed_cluster> accepted{};
@@ -63,7 +63,7 @@ struct founding_record {
 /// The part of a `founding_record` that concerns the member's present list and state.
 struct founding_report {
   first_state_id state{};
-  ballot promised{};
+  founding_ballot promised{};
   std::optional<proposed_cluster> accepted{};
   /// The least entry that may stand for its restored state.
   entry_id first{};

@@ -89,12 +89,12 @@ void read(schema::Refusal::Reader from, refusal& msg) {
 
 // -- the founding of a cluster -------------------------------------------------
 
-void write(schema::Ballot::Builder to, const ballot& x) {
+void write(schema::Ballot::Builder to, const founding_ballot& x) {
   to.setRound(x.round);
   to.setOwner(x.owner.value);
 }
 
-ballot read_ballot(schema::Ballot::Reader from) {
+founding_ballot read_ballot(schema::Ballot::Reader from) {
   return {from.getRound(), incarnation_t{from.getOwner()}};
 }
 
