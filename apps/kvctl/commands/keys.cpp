@@ -110,8 +110,7 @@ std::string json_lines(const json& items) {
 
 command_result list_keys(listing wanted, options opts, const environment& env) {
   auto* rows_of = wanted.with_values ? &value_rows : &list_rows;
-  if (!opts.json && !wanted.with_values && !env.print(list_heading()))
-    return {outcome::not_done};
+  auto heading = wanted.with_values ? "" : list_heading();
   std::string start;
   for (auto left = wanted.limit;;) {
     auto found = call(page_request(wanted, start, left), opts, env,
@@ -126,7 +125,8 @@ command_result list_keys(listing wanted, options opts, const environment& env) {
     auto& items = page.at("items");
     for (auto& x : items)
       x["encoding"] = "base64";
-    if (!env.print(opts.json ? json_lines(items) : rows_of(page)))
+    if (!env.print(opts.json ? json_lines(items)
+                             : std::exchange(heading, {}) + rows_of(page)))
       return {outcome::not_done};
     auto next = next_of(page);
     if (!next || (wanted.limit != 0 && items.size() >= left))

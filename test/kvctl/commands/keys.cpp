@@ -146,6 +146,11 @@ TEST_CASE("further pages begin at a key of any bytes") {
   CHECK(x.asked().at(1) == "h:1 GET /kv?limit=1000&prefix=a&start=a%FF/");
 }
 
+TEST_CASE("a list that fails at once does not look like an empty one") {
+  stage x{{not_sent()}};
+  CHECK(x.run({"list"}).find("||") != std::string::npos);
+}
+
 TEST_CASE("a page of keys becomes a row for each") {
   auto page = success(R"({"items":[
     {"key":"a\u001b","value":"","version":7},
