@@ -32,3 +32,17 @@ TEST_CASE("a node is not healthy until it has started its members") {
     CHECK(verdict.has_value() == is_starting);
   }
 }
+
+TEST_CASE("with a catalog, a lost node is to be retired") {
+  auto groups = std::make_shared<running_groups>();
+  auto advice_in = [&](group_id group) {
+    status member;
+    member.group = group;
+    std::vector<finding> findings{{"unreachable", log_level::warning, "", ""}};
+    admin::catalog_reporter(groups).findings(member, findings);
+    return findings.at(0).advice;
+  };
+  CHECK(advice_in(group_id{1}).empty());
+  CHECK(advice_in(in_catalog::own_group).find("kvctl catalog retire")
+        != std::string::npos);
+}

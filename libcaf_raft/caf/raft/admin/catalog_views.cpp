@@ -105,6 +105,12 @@ reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
         {"catalog_blocked", log_level::error,
          std::string{"The catalog waits: "} + blocked + ".",
          "Find out what that function waits for, or restart this node."});
+    auto group = of->find(member.group);
+    if (member.group == in_catalog::own_group
+        || (group && !group->name.empty()))
+      for (auto& x : to)
+        if (x.code == "unreachable")
+          x.advice += " The catalog does that if you run kvctl catalog retire.";
     if (member.group != in_catalog::own_group)
       return;
     for (auto& x : to)
