@@ -77,4 +77,9 @@ std::vector<file> expired_files(const listing& xs, const limits& kept,
   return result;
 }
 
+bool has_expired(const listing& before, const listing& now) {
+  return !before.bases.empty() && !now.bases.empty()
+         && now.bases.front().index > before.bases.front().index;
+}
+
 } // namespace kvnode::archive

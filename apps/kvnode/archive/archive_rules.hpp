@@ -23,4 +23,8 @@ bool is_base_due(const listing& xs, const limits& kept, raft::index_t last,
 std::vector<file> expired_files(const listing& xs, const limits& kept,
                                 raft::wall_time now);
 
+/// Returns whether the oldest base of a listing has made way for a newer one. The files that are
+/// missing for a reader of that listing are then no sign of damage.
+bool has_expired(const listing& before, const listing& now);
+
 } // namespace kvnode::archive

@@ -1,3 +1,4 @@
+#include "kvnode/archive/archive_rules.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/offline/saved_state.hpp"
 #include "kvnode/process/log_output.hpp"
@@ -6,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <cstdlib>
+#include <stdexcept>
 
 namespace kvnode {
 
@@ -18,7 +20,34 @@ struct archive_tour {
   std::optional<std::string> prefix;
   bool has_found_damage = false;
 
-  void show(const archived_cluster& from) {
+  /// A member may remove old files meanwhile. The tour then begins again.
+  void show(archived_cluster from) {
+    constexpr int most_attempts = 5;
+    for (int i = 0; i < most_attempts; ++i) {
+      try {
+        return show_once(from);
+      } catch (const std::runtime_error&) {
+        if (!has_expired(from))
+          throw;
+      }
+      fmt::print("The oldest files have expired meanwhile. Beginning again\n");
+      from.files = archive::list(from.path);
+    }
+    throw std::runtime_error{"files expire faster than they can be checked. "
+                             "Check a copy of the archive"};
+  }
+
+  static bool has_expired(const archived_cluster& x) {
+    return archive::has_expired(x.files, archive::list(x.path));
+  }
+
+  void note_damage(const archived_cluster& in) {
+    if (has_expired(in))
+      throw std::runtime_error{"files have expired"};
+    has_found_damage = true;
+  }
+
+  void show_once(const archived_cluster& from) {
     fmt::print("Cluster {} in {}, {} bytes\n", to_string(from.id),
                on_one_line(from.path.string()), from.files.bytes());
     if (from.files.bases.empty()) {
@@ -32,7 +61,7 @@ struct archive_tour {
       // Each base is loaded, since a restore may need any of them.
       auto store = load_base(from, base);
       if (!store) {
-        has_found_damage = true;
+        note_damage(from);
         fmt::print("Damaged: {}\n", on_one_line(store.error().text));
       } else if (base.index >= next) {
         if (next && next < base.index)
@@ -47,7 +76,7 @@ struct archive_tour {
     if (auto text = describe_unread_end(from); !text.empty())
       fmt::print("{}\n", on_one_line(text));
     if (archive::has_entries_after_damage(from.files, from.id)) {
-      has_found_damage = true;
+      note_damage(from);
       fmt::print("Damaged: entry {}. The later ones cannot be restored\n",
                  last.value + 1);
     }
@@ -75,7 +104,8 @@ struct archive_tour {
   void show_hole(const archived_cluster& from, raft::index_t first,
                  raft::index_t last) {
     auto is_gap = is_only_gap(from, first, last);
-    has_found_damage = has_found_damage || !is_gap;
+    if (!is_gap)
+      note_damage(from);
     fmt::print("Revisions {} to {} cannot be restored: {}\n", first.value,
                last.value,
                is_gap ? "entries were gone before they were archived"

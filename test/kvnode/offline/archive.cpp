@@ -509,6 +509,22 @@ TEST_CASE("an archive stays within its size") {
   CHECK(text(x.keys_at(index_t{2})) == Contains{"no base up to revision 2"});
 }
 
+TEST_CASE("files that have expired are told from those that are lost") {
+  archived_member x{{.bytes = 8000}};
+  auto first = x.files();
+  while (fs::exists(first.bases.front().path)) {
+    REQUIRE_FALSE(archive::has_expired(first, x.files()));
+    x.now += 3s;
+    x.put_each("a");
+  }
+  auto later = x.files();
+  CHECK(archive::has_expired(first, later));
+  fs::remove(later.segments.front().path);
+  fs::remove(later.bases.back().path);
+  CHECK_FALSE(archive::has_expired(later, x.files()));
+  CHECK_FALSE(archive::has_expired(later, {}));
+}
+
 TEST_CASE("the rules for bases and for removals") {
   auto at = [](uint64_t index, raft::timespan time, uint64_t size) {
     return archive::file{index_t{index}, start + time, std::to_string(index),
