@@ -31,9 +31,10 @@ client_call::client_call(sim_fronts& fronts, raft::server_id at,
 
 client_call::client_call(sim_fronts& fronts, raft::server_id at,
                          std::string_view token, std::string_view target,
-                         std::string_view body, bool is_http2)
+                         std::string_view body, bool is_http2,
+                         std::string_view last_event)
   : socket_(fronts.connect(at, is_http2)) {
-  send_http(token, target, body, is_http2);
+  send_http(token, target, body, is_http2, false, last_event);
 }
 
 client_call::~client_call() {
@@ -42,11 +43,12 @@ client_call::~client_call() {
 
 void client_call::send_http(std::string_view token, std::string_view target,
                             std::string_view body, bool is_http2,
-                            bool needs_leader) {
+                            bool needs_leader, std::string_view last_event) {
   if (is_http2) {
     stream_ = &http2_.emplace().request(
       target, !body.empty(),
       {{"authorization", fmt::format("Bearer {}", token)},
+       {"last-event-id", std::string{last_event}},
        {"grpc-metadata-hasleader", needs_leader ? "true" : "false"}});
     http2_->write(*stream_, body, true);
     socket_->to_member = http2_->take_output();
@@ -54,8 +56,9 @@ void client_call::send_http(std::string_view token, std::string_view target,
   }
   socket_->to_member
     = fmt::format("{} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {}\r\n"
+                  "Last-Event-ID: {}\r\n"
                   "Grpc-Metadata-Hasleader: {}\r\nContent-Length: {}\r\n\r\n{}",
-                  target, token, needs_leader, body.size(), body);
+                  target, token, last_event, needs_leader, body.size(), body);
 }
 
 void client_call::read() {

@@ -61,7 +61,7 @@ public:
   /// @param target Such as `PUT /kv/a`.
   client_call(sim_fronts& fronts, raft::server_id at, std::string_view token,
               std::string_view target, std::string_view body,
-              bool is_http2 = false);
+              bool is_http2 = false, std::string_view last_event = {});
 
   ~client_call();
 
@@ -97,7 +97,7 @@ public:
 private:
   void send_http(std::string_view token, std::string_view target,
                  std::string_view body, bool is_http2,
-                 bool needs_leader = false);
+                 bool needs_leader = false, std::string_view last_event = {});
   void read_http2();
   void read_http();
 

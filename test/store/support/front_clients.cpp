@@ -45,10 +45,11 @@ void front_client::call(std::string_view target, std::string_view body,
 }
 
 void front_client::follow(std::string_view target, raft::timespan limit,
-                          std::function<void(client_call&)> then) {
+                          std::function<void(client_call&)> then,
+                          std::string_view last_event) {
   auto is_http2 = draw_http2();
   open(std::make_unique<client_call>(fronts_, choose_member(), token_, target,
-                                     "", is_http2),
+                                     "", is_http2, last_event),
        limit, [this, then = std::move(then)] { then(*call_); });
 }
 

@@ -74,7 +74,8 @@ protected:
   /// The same for a stream.
   /// @param then Is called in each turn.
   void follow(std::string_view target, raft::timespan limit,
-              std::function<void(client_call&)> then);
+              std::function<void(client_call&)> then,
+              std::string_view last_event = {});
 
   /// Returns a time of up to `longest`.
   raft::timespan up_to(raft::timespan longest);

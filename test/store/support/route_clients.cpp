@@ -23,14 +23,20 @@ private:
   static constexpr key_range keys{"keys/", "keys0"};
 
   void begin() override {
-    follow(fmt::format("GET /_api/kv?watch&prefix=keys/&values=false&from={}",
-                       next_.value),
-           up_to(10s), [this](client_call& x) {
-             if (x.status() == 410)
-               begin_anew();
-             for (auto y = x.next_event(); !y.empty(); y = x.next_event())
-               take(y);
-           });
+    auto is_by_header = next_.value % 2 == 0;
+    follow(
+      fmt::format("GET /_api/kv?watch&prefix=keys/&values=false&from={}",
+                  is_by_header ? 0 : next_.value),
+      up_to(10s),
+      [this](client_call& x) {
+        if (x.body().find("another cluster") != std::string::npos)
+          cluster_.complain("a member refuses a revision of its own cluster");
+        if (x.status() == 410)
+          begin_anew();
+        for (auto y = x.next_event(); !y.empty(); y = x.next_event())
+          take(y);
+      },
+      is_by_header ? std::to_string(next_.value - 1) : "");
   }
 
   void take(const std::string& event) {

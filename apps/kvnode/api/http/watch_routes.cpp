@@ -73,25 +73,40 @@ struct watch_permit {
   std::shared_ptr<const token_list> accepted_by{};
 };
 
+struct watch_start {
+  /// Zero: after now.
+  version_t first;
+  /// The client says that it has seen the revision before.
+  bool is_resumed = false;
+};
+
 class event_stream final : public call, private watch_sink {
 public:
-  /// @param first Zero: after now.
-  event_stream(call_channel& channel, watch_topic topic, version_t first,
+  event_stream(call_channel& channel, watch_topic topic, watch_start start,
                watch_permit permit)
     : channel_(channel),
       topic_(std::move(topic)),
-      first_(first),
+      first_(start.first),
+      is_resumed_(start.is_resumed),
       permit_(std::move(permit)) {
     channel.announce_events();
   }
 
   void on_message(std::string_view) override {
     auto is_user = permit_.token && permit_.token->user != 0;
-    if (first_ && !is_user && watches_of(channel_).present().has_history)
+    auto needs_no_leader = first_ && !is_user
+                           && watches_of(channel_).present().has_history;
+    if (needs_no_leader && !has_seen_more())
       return begin();
     // "Now" is after all writes that any member has answered.
-    after_barrier([this](const raft::outcome& x) {
-      if (x.code == raft::errc::none)
+    after_barrier([this, needs_no_leader](const raft::outcome& x) {
+      if (x.code == raft::errc::none && has_seen_more())
+        return channel_.answer(
+          error_answer(410, "compacted",
+                       "Last-Event-ID is a revision of another cluster; read "
+                       "the keys again"));
+      // A browser does not come back after an error. `on_alarm` asks again.
+      if (x.code == raft::errc::none || needs_no_leader)
         return begin();
       channel_.answer(failure_answer(x.code, request_effect::reads, x.text));
     });
@@ -111,6 +126,8 @@ public:
     after_barrier([this](const raft::outcome& x) {
       if (x.code != raft::errc::none)
         return on_stop();
+      if (has_seen_more())
+        return on_compacted(watches_of(channel_).present().compacted);
       auto revision = std::max(watch_->reached(), first_ - 1).value;
       channel_.send(fmt::format("id: {0}\nevent: progress\n"
                                 "data: {{\"revision\":{0}}}\n\n",
@@ -129,6 +146,13 @@ public:
 private:
   void after_barrier(std::function<void(const raft::outcome&)> then) {
     channel_.ask(raft::request_kind::barrier, {}, {}, std::move(then));
+  }
+
+  /// Returns whether the client is ahead of this member. If it still is after a barrier, it
+  /// has watched another cluster, as before a restore, and would miss all changes here.
+  bool has_seen_more() const {
+    auto present = watches_of(channel_).present();
+    return is_resumed_ && present.has_history && first_ - 1 > present.newest;
   }
 
   void begin() {
@@ -191,6 +215,7 @@ private:
   call_channel& channel_;
   watch_topic topic_;
   version_t first_;
+  bool is_resumed_;
   watch_permit permit_;
   /// No change was sent since the last alarm.
   bool is_quiet_ = true;
@@ -221,13 +246,18 @@ raft::result_of<watch_topic> parse_topic(const query_string& from) {
 }
 
 /// A browser that connects again repeats the URL, so the header comes first.
-raft::result_of<uint64_t> parse_first_revision(const kv_request& x) {
-  if (x.request.last_event_id.value_or("").empty())
-    return parse_number(x.query, "from", 0);
+raft::result_of<watch_start> parse_start(const kv_request& x) {
+  auto from = parse_number(x.query, "from", 0);
+  if (x.request.last_event_id.value_or("").empty()) {
+    if (!from)
+      return from.error();
+    return watch_start{version_t{*from}};
+  }
   auto last = parse_number(*x.request.last_event_id);
   if (!last || *last == UINT64_MAX)
     return invalid_watch("Last-Event-ID: expected a revision");
-  return *last + 1;
+  // The first id of a stream is the one before `from`, which may be in the future.
+  return watch_start{version_t{*last + 1}, !from || *from != *last + 1};
 }
 
 } // namespace
@@ -236,9 +266,9 @@ plan watch_keys(const kv_request& x) {
   auto topic = parse_topic(x.query);
   if (!topic)
     return bad_request(topic.error().text);
-  auto first = parse_first_revision(x);
-  if (!first)
-    return bad_request(first.error().text);
+  auto start = parse_start(x);
+  if (!start)
+    return bad_request(start.error().text);
   if (!may_send(rights_of(x.token),
                 transaction{.success = {read_keys{{topic->key, topic->end}}}}))
     return refuse_keys(x.prefix());
@@ -249,9 +279,8 @@ plan watch_keys(const kv_request& x) {
                                          : std::nullopt,
                       topic->key, topic->end};
   plan result;
-  result.open = [topic = *topic, first = version_t{*first},
-                 permit](call_channel& to) {
-    return std::make_unique<event_stream>(to, topic, first, permit);
+  result.open = [topic = *topic, start = *start, permit](call_channel& to) {
+    return std::make_unique<event_stream>(to, topic, start, permit);
   };
   result.may_be_large = true;
   return result;

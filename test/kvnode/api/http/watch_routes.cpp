@@ -86,6 +86,25 @@ TEST_CASE_FIXTURE(events_fixture, "a stream resumes after Last-Event-ID") {
            "\n\n");
 }
 
+TEST_CASE_FIXTURE(events_fixture,
+                  "a stream of another cluster is not resumed") {
+  put("a");
+  CHECK(get("key=a", "2") == 200);
+  CHECK(get("key=a", "3") == 410);
+  CHECK(get("key=a&from=2", "3") == 410);
+  // Only waits for the future.
+  CHECK(get("key=a&from=4") == 200);
+  CHECK(get("key=a&from=4", "3") == 200);
+  INFO("a member without a leader may just be behind");
+  failure = raft::errc::no_leader;
+  CHECK(get("key=a", "3") == 200);
+  heard();
+  stream->channel.failure = raft::errc::none;
+  stream->served->on_alarm();
+  CHECK(heard().starts_with("event: compacted\n"));
+  CHECK(stream->channel.end);
+}
+
 TEST_CASE_FIXTURE(events_fixture, "a quiet stream shows progress or ends") {
   get("key=a");
   heard();
