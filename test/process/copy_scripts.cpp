@@ -102,11 +102,11 @@ TEST_CASE(
     REQUIRE(from.client(1).put("/kv/" + key, value).status == 204);
   operator_home home;
   home.get_access(from);
-  CHECK(home.run({"backup.sh", source, "-K", "ops.curl"}) == 0);
+  CHECK(home.run({"backup.sh", source + "/", "-K", "ops.curl"}) == 0);
   CHECK(home.is_private("ops.curl"));
   CHECK(home.is_private("backup.json"));
   home.get_access(to);
-  CHECK(home.run({"restore.sh", target, "-K", "ops.curl"}) == 0);
+  CHECK(home.run({"restore.sh", target + "/", "-K", "ops.curl"}) == 0);
   CHECK(home.read("log") == "");
   for (auto& [key, value] : values) {
     auto found = to.client(1).get("/kv/" + key);
@@ -141,6 +141,9 @@ TEST_CASE("restoring fails unless every key is written") {
   CHECK(log.find(R"("key":"large")") != log.npos);
   CHECK(log.find("413") != log.npos);
   CHECK(log.find("small") == log.npos);
+  // The path would become a part of each key.
+  CHECK(home.run({"restore.sh", member + "/kv"}) == 1);
+  CHECK(home.read("log") == "the address must have no path\n");
   CHECK(home.run({"backup.sh", member, "-d", "consistency=local"}) == 0);
   CHECK(json::parse(home.read("backup.json"))["items"][0]["value"] == "aGk=");
   servers.kill(1);
