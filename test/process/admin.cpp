@@ -350,7 +350,9 @@ TEST_CASE("a server takes tokens and a certificate") {
   REQUIRE(!refused);
   CHECK(contains(refused.error().text, "not for servers"));
   auto echo = [](const admin::application_request& y) {
-    return admin::text_answer(y.token + y.body);
+    auto result = admin::text_answer(y.token + y.body);
+    result.status = y.query.find("closed") ? 403 : 200;
+    return result;
   };
   admin::server_settings cfg{
     .tokens = x.write("tokens",
@@ -377,8 +379,11 @@ TEST_CASE("a server takes tokens and a certificate") {
   CHECK(as("reader").get("/catalog/backup").status == 403);
   CHECK(as("reader").post("/catalog/restore", "").status == 403);
   CHECK(as("reader").get("/echo").body == "reader");
+  CHECK(as("reader").get("/echo?closed").status == 403);
   CHECK(as("reader").post("/echo", "!").status == 403);
   CHECK(x.has_logged("audit: POST /echo, token 'reader'"));
+  // The application has refused that request, and not for its token.
+  CHECK_FALSE(x.has_logged("audit: GET /echo, token 'reader'"));
   x.write("tokens", line("operator", admin::token_role::admin));
   await("the new token",
         [&] { return as("operator").post("/echo", "!").body == "operator!"; });

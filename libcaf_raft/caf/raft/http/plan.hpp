@@ -61,7 +61,7 @@ struct plan {
   /// Header lines for the page of another origin that has asked. Points into the
   /// `route_options`.
   std::string_view cors{};
-  /// Empty if the client has shown no valid token.
+  /// Empty if the client has shown no valid token, or the server has no users.
   token_use use{};
 };
 

@@ -83,7 +83,9 @@ plan plan_if_allowed(const route_row& found, routed_request x) {
     result = refuse_token(*result.answer, found, method, allowed);
   else if (x.token != nullptr) {
     result.has_token = true;
-    result.use = {x.token->name, method, found.path};
+    // Otherwise a 401 or 403 of the call is an application's own answer.
+    if (options.users)
+      result.use = {x.token->name, method, found.path};
   }
   if (result.audit && x.token != nullptr)
     result.audit->set_token(x.token->name);
