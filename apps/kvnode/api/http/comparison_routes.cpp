@@ -39,7 +39,7 @@ public:
         channel_.answer(json_answer(dump(comparison_view(verdict, *x))));
       else if (x == nullptr || ++looks_ * pause > most_time)
         channel_.answer(
-          error_answer(503, "timeout", "the comparison has no verdict yet"));
+          error_answer(504, "timeout", "the comparison has no verdict yet"));
       else
         channel_.set_alarm(pause);
     });
@@ -47,7 +47,8 @@ public:
 
   void on_stop() override {
     channel_.answer(
-      error_answer(503, "stopping", "this member is shutting down"));
+      error_answer(504, "outcome_unknown",
+                   "this member is shutting down; the comparison may go on"));
   }
 
 private:

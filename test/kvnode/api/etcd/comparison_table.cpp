@@ -279,7 +279,11 @@ TEST_CASE("POST /compare waits for a verdict that is not older than itself") {
       served->on_alarm();
       channel.settle();
     }
-    CHECK(channel.status == 503);
+    CHECK(channel.status == 504);
+  }
+  SUBCASE("the member stops, which does not end the comparison") {
+    served->on_stop();
+    CHECK(channel.status == 504);
   }
 }
 
