@@ -165,6 +165,9 @@ call_result call(const request& asked, const options& opts,
       past.advice = "Repeating it is safe";
     else if (!result.answer.advice.empty())
       past.advice = result.answer.advice;
+    else if (result.answer.kind == reply::kind_t::lost
+             && past.advice == name_members)
+      past.advice = "Run kvctl explain to see why";
   }
   result.end.code = plan.result();
   result.end.problem = explain(result.end.code, result.answer, past, asked);

@@ -14,6 +14,10 @@ TEST_CASE("a problem says what would help") {
   CHECK(stage{{lost()}}.run({"put", "k", "v"})
         == "unknown||it may or may not have been done: h:1: lost. Check "
            "with kvctl get before you repeat it");
+  // The address is right.
+  CHECK(stage{{lost(), not_sent()}}
+          .run({"get", "k"})
+          .ends_with(". Run kvctl explain to see why"));
   CHECK(stage{{refusal(409)}}.run({"member", "remove", "3"})
         == "not done||not done: h:1: the reason. Repeating it is safe");
 }
