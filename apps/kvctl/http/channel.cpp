@@ -1,5 +1,7 @@
 #include "kvctl/http/channel.hpp"
 
+#include "kvnode/text.hpp"
+
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
@@ -162,6 +164,10 @@ tls_problem invalid_certificate(X509_STORE_CTX* check,
 } // namespace
 
 std::variant<tls_context, std::string> open_tls(const tls_files& files) {
+  for (const auto* x : {&files.authority, &files.certificate, &files.key})
+    if (kvnode::has_pem(*x))
+      return "an option or variable for TLS has the content of a PEM file. "
+             "Give the name of the file";
   tls_context result{SSL_CTX_new(TLS_client_method()), &SSL_CTX_free};
   if (!result)
     return "cannot use TLS: " + last_tls_error();

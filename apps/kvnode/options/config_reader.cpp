@@ -31,7 +31,7 @@ struct file_line {
 [[noreturn]] void refuse_line(const file_line& line, std::string_view reason) {
   auto text = fmt::format("configuration file, line {}: {}", line.number,
                           reason);
-  if (!line.is_first)
+  if (!line.is_first && !has_pem(line.text))
     text += fmt::format(": {}", trimmed(line.text));
   throw CLI::FileError{text, CLI::ExitCodes::FileError};
 }
@@ -61,7 +61,7 @@ std::string_view without_comment(const file_line& line) {
   return before;
 }
 
-/// Iterates over the lines of a file, without empty lines and comments.
+/// Iterates over the lines of a file, without empty lines, comments and `[default]`.
 class file_lines {
 public:
   explicit file_lines(const std::string& text) : text_(text) {
@@ -80,6 +80,9 @@ public:
       result.content = trimmed(without_comment(result));
       if (!is_utf8(result.content))
         refuse_line(result, "the text is not UTF-8; save the file as UTF-8");
+      // Files of credentials often begin like this, too.
+      if (boost::to_lower_copy(result.content) == "[default]")
+        continue;
       is_first_ = false;
       return result;
     }
@@ -169,8 +172,6 @@ config_reader::from_config(std::istream& from) const {
   std::vector<CLI::ConfigItem> result;
   std::map<std::string, size_t> seen;
   while (auto line = lines.next()) {
-    if (boost::to_lower_copy(line->content) == "[default]")
-      continue;
     auto equals = line->content.find('=');
     auto name = usual_name(line->content.substr(0, equals));
     auto option = app_.get_option_no_throw("--" + name);

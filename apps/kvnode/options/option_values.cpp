@@ -67,8 +67,7 @@ void refuse_value(const std::string& value, const std::string& expected) {
 
 std::string read_text(const std::string& value, const std::string& expected) {
   std::string result{trimmed(value)};
-  // It may be a private key, which must not get into the log.
-  if (result.starts_with("-----BEGIN"))
+  if (has_pem(result))
     throw invalid_option{"this is the content of a PEM file. Expected "
                          + expected};
   // If a shell variable is unset, the next option takes the place of the value.

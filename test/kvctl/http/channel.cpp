@@ -27,3 +27,11 @@ TEST_CASE("certificates that cannot be used are named with the reason") {
   CHECK(problem_of({.key = "a.key"})
         == "a.key is of no use without its certificate (--tls-cert)");
 }
+
+TEST_CASE("a key that takes the place of a file name is not repeated") {
+  const std::string key = "Bag Attributes\n-----BEGIN PRIVATE KEY-----\nsecret";
+  for (const auto& files :
+       {tls_files{.authority = key}, tls_files{.certificate = key},
+        tls_files{.key = key}})
+    CHECK(problem_of(files).ends_with("Give the name of the file"));
+}

@@ -262,3 +262,15 @@ TEST_CASE("an error does not repeat a file of secrets") {
     CHECK(text.find("hunter2") == text.npos);
   }
 }
+
+TEST_CASE("an error does not repeat a secret in a later line") {
+  for (const auto* secret :
+       {"[default]\naccess_key = hunter2",
+        "id = 1\ntls-key = -----BEGIN PRIVATE KEY----- hunter2",
+        "id = 1\ntls-key = '-----BEGIN PRIVATE KEY----- hunter2'"}) {
+    temporary_file file{secret};
+    auto result = parse_command_line({"--config", file.name()});
+    REQUIRE_FALSE(result);
+    CHECK(result.error().text.find("hunter2") == std::string::npos);
+  }
+}

@@ -83,7 +83,7 @@ TEST_CASE("an error names the variable") {
     {{{"KVNODE_PORT", "x"}}, "KVNODE_PORT: 'x' is not valid"},
     {{{"KVNODE_PORT", ""}}, "KVNODE_PORT= has no value"},
     {{{"KVNODE_PORT", " "}}, "KVNODE_PORT: missing value"},
-    {{{"KVNODE_TLS_KEY", "-----BEGIN PRIVATE KEY-----\nsecret"}},
+    {{{"KVNODE_TLS_KEY", "Bag\n-----BEGIN PRIVATE KEY-----\nsecret"}},
      "KVNODE_TLS_KEY: this is the content of a PEM file"},
     {{{"KVNODE_JOIN", "maybe"}}, "KVNODE_JOIN"},
     {{{"KVNODE_CLUSTER_ID", "x"}}, "KVNODE_CLUSTER_ID: 'x'"},
