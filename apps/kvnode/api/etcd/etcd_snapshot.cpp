@@ -249,6 +249,10 @@ void write_roles(const user_table& from, const bolt::adder& add) {
     stored.set_name(name);
     fill_permissions(*stored.mutable_keypermission(),
                      from.find_role(name).value_or(user_table::role{}));
+    // In etcd, a range without a first key gives no rights.
+    for (auto& x : *stored.mutable_keypermission())
+      if (x.key().empty() && !x.range_end().empty())
+        x.set_key(std::string(1, '\0'));
     add(name, stored.SerializeAsString());
   }
 }

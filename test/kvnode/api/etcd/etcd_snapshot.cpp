@@ -92,6 +92,23 @@ TEST_CASE_FIXTURE(store_fixture,
          == keys_and_leases(*shared->state()) + "at 9999"));
 }
 
+TEST_CASE("a role keeps a range without a first key on its way to etcd") {
+  using enum user_change::op_t;
+  kv_state state;
+  for (const auto& x :
+       {user_change{add_role, "r"}, user_change{grant_range, "r", "", "m"}})
+    REQUIRE(state.users.apply(x, version_t{1}) == store_error::none);
+  std::string file;
+  etcd::write_snapshot(state, {}, version_t{9},
+                       [&](std::string_view y) { file += y; });
+  kv_state back;
+  etcd::read_snapshot(file, true, back);
+  auto role = back.users.find_role("r").value();
+  REQUIRE(role.size() == 1);
+  CHECK(role.begin()->first.first == std::string(1, '\0'));
+  CHECK(role.begin()->first.second == "m");
+}
+
 TEST_CASE("only the last change of a key comes along from etcd") {
   CHECK(content_or_error(
           database_with({"a", "b", "-a", "c", "b", "-c", "c", "-d"}), false)
