@@ -226,11 +226,12 @@ saved_state load_snapshot_of_etcd(const std::filesystem::path& path,
     state));
   result.source = about.cluster;
   result.known_index = about.revision;
-  result.findings
-    = {fmt::format("Snapshot of etcd: revision {}, {} keys, {} leases. Its "
-                   "largest value has {} bytes.",
-                   about.revision.value, state.live().size(),
-                   state.leases.all().size(), about.largest_value)};
+  result.findings = {fmt::format(
+    "Snapshot of etcd: revision {}, {} keys, {} leases. Its "
+    "largest value has {} bytes. All of it counts as {} bytes "
+    "for --max-data.",
+    about.revision.value, state.live().size(), state.leases.all().size(),
+    about.largest_value, state.size().data)};
   if (!needs_hash)
     result.findings.emplace_back("The database of a member that was not "
                                  "stopped cleanly may lack its last writes.");
