@@ -138,8 +138,9 @@ etcd::member_place place_of_restored(const etcd::flag_set& flags,
       && listed_addresses(flags) != result.members)
     tell(STDERR_FILENO, raft::log_level::warning,
          fmt::format("--initial-cluster is ignored: {} was restored for the "
-                     "members at {}. To change that, move it aside and restore "
-                     "again",
+                     "members at {}. If the cluster has formed, change an "
+                     "address with etcdctl member update. Otherwise move the "
+                     "directory aside and restore again",
                      data_dir_of(flags), fmt::join(result.members, ", ")));
   return result;
 }

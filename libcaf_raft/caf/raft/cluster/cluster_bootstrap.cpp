@@ -230,7 +230,8 @@ answer_unformed(member_identity self, const configuration& initial,
     return introduction_answer{
       self, introduction_verdict::not_a_member,
       fmt::format("{} belongs to a running cluster that does not know {}: add "
-                  "it there and start it with --join, or check --cluster",
+                  "it there and start it with an empty data directory and "
+                  "--join, or check --cluster",
                   here, sender)};
   if (core::names(members, msg.from)
       && (known->address == msg.address || core::names(initial, msg.from)))
