@@ -28,9 +28,15 @@ void fill_all_disks(store_cluster& cluster) {
   for (auto id : sim.ids())
     sim.fill_disk(id, 1 << 20);
   // Leaders may hand over until they know of all disks, and each gives the full time.
-  CHECK_MESSAGE(
-    sim.run_until([&] { return !cluster.truth.has_lease(abandoned); }, 60s),
-    "with full disks, a lease does not end");
+  if (!sim.run_until([&] { return !cluster.truth.has_lease(abandoned); },
+                     60s)) {
+    // The values that were under way may exceed the memory for them, which is tiny here. The
+    // members then apply nothing until they have space (docs/operate/capacity.md).
+    for (auto id : cluster.running_voters())
+      CHECK_MESSAGE(!cluster.process(id)->content->state()->values->has_room(),
+                    "with full disks, a lease does not end");
+    ++cluster.seen["values beyond the memory of a full disk"];
+  }
   for (auto id : sim.ids())
     sim.clear_disk(id);
   ++cluster.seen["all disks full"];
