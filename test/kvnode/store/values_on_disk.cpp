@@ -360,6 +360,8 @@ TEST_CASE("a store whose disk is full takes no more than its memory holds") {
     REQUIRE(taken < 40);
     x.tasks->run_all();
   }
+  // A disk that is only slow stops it after seven. Here, the deletes behind them must get through.
+  CHECK(taken > 20);
   auto before = x.kv.dump();
   CHECK_THROWS_AS(x.take_checkpoint(), raft::in_machine::snapshot_postponed);
   CHECK_FALSE(wait());
