@@ -102,6 +102,20 @@ TEST_CASE("a member that may have moved again is not reported at once") {
   }
 }
 
+TEST_CASE("a member that has moved back is reported after a restart") {
+  moves_fixture it;
+  auto first = initial_of_three()->members[2].address;
+  auto moved = std::make_shared<configuration>(*initial_of_three());
+  moved->members[2].address = "new:3";
+  // The log has the move, but this process does not know yet that it is committed.
+  it.tell(it.server,
+          members_known{{index_t{5}, moved}, {{}, initial_of_three()}, {}});
+  it.announce(first);
+  CHECK(it.asked_within(1s).empty());
+  it.commit_address("new:3", 5);
+  CHECK(it.asked_within(100ms) == std::vector{to(first, 5)});
+}
+
 TEST_CASE("a leader records the addresses that it heard before it led") {
   moves_fixture it;
   it.announce("new:3");

@@ -77,18 +77,23 @@ void server_state::on(const member_seen& msg) {
   roles_.tell(in_this_group(msg));
 }
 
-/// Forgets the members whose addresses are in the committed configuration.
+/// Forgets the members whose addresses are in the committed configuration and in the newest one.
+/// After a start, the committed one can be old, and a member may have moved back to it.
 void server_state::compare_addresses() {
   if (!committed_.value)
     return;
   std::erase_if(moved_, [this](auto& x) {
     auto* known = core::find_member(*committed_.value, x.first);
-    return known != nullptr ? known->address == x.second.seen.address
-                            : core::is_removed(*committed_.value, x.first);
+    if (known == nullptr)
+      return core::is_removed(*committed_.value, x.first);
+    auto* newest = newest_ ? core::find_member(*newest_, x.first) : nullptr;
+    return known->address == x.second.seen.address
+           && (newest == nullptr || newest->address == known->address);
   });
   for (auto& [id, x] : moved_) {
     auto* known = core::find_member(*committed_.value, id);
-    if (known == nullptr || known->address == x.replaces)
+    if (known == nullptr || known->address == x.replaces
+        || known->address == x.seen.address)
       continue;
     if (!x.replaces.empty())
       x.next = now_ + doubt_of_address;
@@ -102,7 +107,8 @@ void server_state::report_moved_members() {
     return;
   for (auto& [id, x] : moved_) {
     auto member = identity_in_group(x.seen.member, joined_.of(id));
-    if (now_ < x.next || !core::names(*committed_.value, member))
+    if (now_ < x.next || !core::names(*committed_.value, member)
+        || core::find_member(*committed_.value, id)->address == x.seen.address)
       continue;
     // The leader may refuse: it changes one thing at a time.
     x.next = now_ + env_.cfg.election_timeout;
