@@ -1,4 +1,3 @@
-#include "kvnode/archive/archive_rules.hpp"
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/offline/saved_state.hpp"
 #include "kvnode/process/log_output.hpp"
@@ -35,10 +34,6 @@ struct archive_tour {
     }
     throw std::runtime_error{"files expire faster than they can be checked. "
                              "Check a copy of the archive"};
-  }
-
-  static bool has_expired(const archived_cluster& x) {
-    return archive::has_expired(x.files, archive::list(x.path));
   }
 
   void note_damage(const archived_cluster& in) {

@@ -1,6 +1,7 @@
 #include "kvnode/offline/saved_state.hpp"
 
 #include "backup_file/backup_file.hpp"
+#include "kvnode/archive/archive_rules.hpp"
 
 #include <boost/interprocess/file_mapping.hpp>
 #include <boost/interprocess/mapped_region.hpp>
@@ -274,6 +275,10 @@ raft::result_of<replayed_store> load_base(const archived_cluster& from,
                          fmt::format("the base at entry {}: {}",
                                      base.index.value, ex.what())};
   }
+}
+
+bool has_expired(const archived_cluster& x) {
+  return archive::has_expired(x.files, archive::list(x.path));
 }
 
 std::string describe_unread_end(const archived_cluster& of) {

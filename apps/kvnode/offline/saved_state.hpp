@@ -35,6 +35,9 @@ raft::result_of<replayed_store> load_base(const archived_cluster& from,
 /// Returns a line for the operator if the log does not end with an intact entry.
 std::string describe_unread_end(const archived_cluster& of);
 
+/// Returns whether a member has removed old files since they were listed.
+bool has_expired(const archived_cluster& x);
+
 struct saved_state {
   replayed_store store;
   /// The highest index that the source knows of, also after the chosen moment.
