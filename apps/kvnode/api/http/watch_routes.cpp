@@ -129,8 +129,11 @@ public:
       if (has_seen_more())
         return on_compacted(watches_of(channel_).present().compacted);
       auto revision = std::max(watch_->reached(), first_ - 1).value;
-      channel_.send(fmt::format("id: {0}\nevent: progress\n"
-                                "data: {{\"revision\":{0}}}\n\n",
+      if (!is_reached(revision))
+        revision = watches_of(channel_).present().newest.value;
+      channel_.send(fmt::format("{}event: progress\n"
+                                "data: {{\"revision\":{}}}\n\n",
+                                id_line(std::max(revision, first_.value - 1)),
                                 revision));
       channel_.set_alarm(progress_period);
     });
@@ -155,6 +158,16 @@ private:
     return is_resumed_ && present.has_history && first_ - 1 > present.newest;
   }
 
+  bool is_reached(uint64_t revision) const {
+    return revision <= watches_of(channel_).present().newest.value;
+  }
+
+  /// A revision of the future is no id: the client would seem to come from another cluster.
+  /// Without one, it repeats its `from`, or the id that it had.
+  std::string id_line(uint64_t revision) const {
+    return is_reached(revision) ? fmt::format("id: {}\n", revision) : "";
+  }
+
   void begin() {
     auto& hub = watches_of(channel_);
     auto present = hub.present();
@@ -175,9 +188,8 @@ private:
         error_answer(503, "overloaded", "too many watches"));
     channel_.begin_stream("text/event-stream");
     // With this id, a client that is cut off before any change misses nothing.
-    channel_.send(
-      fmt::format("id: {}\nevent: ready\ndata: {{\"revision\":{}}}\n\n",
-                  first_.value - 1, present.newest.value));
+    channel_.send(fmt::format("{}event: ready\ndata: {{\"revision\":{}}}\n\n",
+                              id_line(first_.value - 1), present.newest.value));
     channel_.set_alarm(progress_period);
   }
 
@@ -247,8 +259,8 @@ raft::result_of<watch_topic> parse_topic(const query_string& from) {
 
 /// A browser that connects again repeats the URL, so the header comes first.
 raft::result_of<watch_start> parse_start(const kv_request& x) {
-  auto from = parse_number(x.query, "from", 0);
   if (x.request.last_event_id.value_or("").empty()) {
+    auto from = parse_number(x.query, "from", 0);
     if (!from)
       return from.error();
     return watch_start{version_t{*from}};
@@ -256,8 +268,7 @@ raft::result_of<watch_start> parse_start(const kv_request& x) {
   auto last = parse_number(*x.request.last_event_id);
   if (!last || *last == UINT64_MAX)
     return invalid_watch("Last-Event-ID: expected a revision");
-  // The first id of a stream is the one before `from`, which may be in the future.
-  return watch_start{version_t{*last + 1}, !from || *from != *last + 1};
+  return watch_start{version_t{*last + 1}, true};
 }
 
 } // namespace

@@ -92,9 +92,13 @@ TEST_CASE_FIXTURE(events_fixture,
   CHECK(get("key=a", "2") == 200);
   CHECK(get("key=a", "3") == 410);
   CHECK(get("key=a&from=2", "3") == 410);
-  // Only waits for the future.
+  CHECK(get("key=a&from=4", "3") == 410);
+  // Only waits for the future, and so gets no id.
   CHECK(get("key=a&from=4") == 200);
-  CHECK(get("key=a&from=4", "3") == 200);
+  stream->served->on_alarm();
+  CHECK(heard()
+        == "event: ready\ndata: {\"revision\":2}\n\n"
+           "event: progress\ndata: {\"revision\":2}\n\n");
   INFO("a member without a leader may just be behind");
   failure = raft::errc::no_leader;
   CHECK(get("key=a", "3") == 200);
