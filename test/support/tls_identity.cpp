@@ -54,6 +54,7 @@ TEST_CASE("a certificate without a member belongs to those at its hosts") {
          {hosts({"db2"}), "db2:1", true},
          {hosts({"db1", "db2"}), "db2:1", true},
          {hosts({"db2"}), "DB2.:1", true},
+         {hosts({"db2."}), "db2.:1", true},
          {hosts({"db2"}), "db3:1", false},
          {hosts({"*.example.com"}), "db2.example.com:1", true},
          {hosts({"*.example.com"}), "a.db2.example.com:1", false},

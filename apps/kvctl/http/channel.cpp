@@ -206,11 +206,13 @@ channel::channel(int fd, const tls_context& context, const std::string& host)
   SSL_set_connect_state(session);
   SSL_set_app_data(session, this);
   SSL_set_verify(session, SSL_VERIFY_PEER, &on_verdict);
+  // Certificates have names without the dot of the root.
+  auto name = host.substr(0, host.size() - (host.ends_with('.') ? 1 : 0));
   auto ok
     = is_ip(host)
         ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), host.c_str())
-        : SSL_set1_host(session, host.c_str())
-            & static_cast<int>(SSL_set_tlsext_host_name(session, host.c_str()));
+        : SSL_set1_host(session, name.c_str())
+            & static_cast<int>(SSL_set_tlsext_host_name(session, name.c_str()));
   if (ok != 1)
     problem_.text = "the host cannot be that of a certificate";
 }

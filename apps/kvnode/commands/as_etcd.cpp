@@ -77,6 +77,21 @@ void write_automatic(const std::string& path, raft::tls_purpose purpose,
   write_for_member(path + ".crt", made.certificate);
 }
 
+/// The others may know a member by its entry in the list, rather than by its advertised URL.
+std::vector<server_url> own_peer_urls(const flag_set& flags) {
+  std::vector result{peer_url_of(flags)};
+  try {
+    auto listed = listed_members(flags);
+    if (auto own = listed.find(flags.get("name", "default"));
+        own != listed.end() && own->second.host() != result[0].host())
+      result.push_back(own->second);
+  } catch (const std::runtime_error&) {
+    // A member that has a cluster needs no valid list.
+    return result;
+  }
+  return result;
+}
+
 /// As in etcd, these encrypt, but prove nothing.
 /// @returns Warnings for the log.
 std::vector<std::string> add_automatic_certificates(flag_set& flags) {
@@ -107,7 +122,7 @@ std::vector<std::string> add_automatic_certificates(flag_set& flags) {
       "with --peer-auto-tls, everyone can pose as a member");
     if (!std::filesystem::exists(path + ".crt")
         || !flags.get("initial-advertise-peer-urls").empty())
-      write_automatic(path, raft::tls_purpose::members, {peer_url_of(flags)});
+      write_automatic(path, raft::tls_purpose::members, own_peer_urls(flags));
     flags.set("peer-cert-file", path + ".crt");
     flags.set("peer-key-file", path + ".key");
     flags.set("peer-trusted-ca-file", path + "-ca.crt");

@@ -5,6 +5,7 @@
 #include <caf/raft/node_address.hpp>
 #include <caf/raft/support/certificate_authority.hpp>
 #include <caf/raft/support/pem.hpp>
+#include <caf/raft/support/tcp_socket.hpp>
 #include <caf/raft/support/watched_files.hpp>
 
 #include <fmt/format.h>
@@ -40,7 +41,22 @@ std::vector<std::string> split_list(std::string_view list) {
 /// Returns the host of `HOST:PORT`, without the brackets of IPv6.
 std::string host_in(const std::string& address) {
   auto host = address.substr(0, address.rfind(':'));
+  if (host.ends_with('.'))
+    host.pop_back();
   return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
+/// Returns a value of `--name` as a certificate must have it.
+std::string host_named(const std::string& name) {
+  auto is_plain = !name.starts_with('[') && name.find(':') != name.npos;
+  auto address = is_plain ? "[" + name + "]:1" : name + ":1";
+  if (name.find('/') != name.npos
+      || (address.starts_with('[') && raft::numeric_address(address).empty()))
+    throw invalid_option{
+      fmt::format("--name: '{}' is not valid. Expected a host name or an IP "
+                  "address, without scheme and port",
+                  name)};
+  return host_in(address);
 }
 
 /// @param lasts From now on. A little earlier is valid, too, for machines whose
@@ -142,11 +158,12 @@ std::string make_certificates(const argument_list& args) {
       throw invalid_option{"--cluster: " + address.error().text};
     members.push_back(host_in(*address));
   }
+  auto more = split_list(opts.names);
+  std::ranges::transform(more, more.begin(), host_named);
   make_directory(opts.directory);
   auto authority = open_authority(opts.directory);
   auto period = period_of(std::chrono::hours(24 * opts.days));
   // So that clients on the same machine can connect, too.
-  auto more = split_list(opts.names);
   more.insert(more.end(), {"localhost", "127.0.0.1", "::1"});
   auto result = fmt::format("{0}/ca.crt: the authority, for --tls-ca and for "
                             "clients\n"

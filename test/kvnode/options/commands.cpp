@@ -73,6 +73,15 @@ TEST_CASE("certs makes certificates that members accept, and renews them") {
   CHECK(!names_of("client").is_for_servers);
   CHECK(is_secret(home.path + "/ca.key"));
   CHECK(is_secret(home.path + "/member-1.key"));
+  for (const auto* name : {"db1:1", "https://db1", "[::1]:1"})
+    CHECK_THROWS(
+      run({"certs", "--dir", home.path, "--cluster", "db1:1", "--name", name}));
+  run({"certs", "--dir", home.path, "--cluster", "db1.:1", "--name",
+       "[fd00::1],fd00::2,kv."});
+  names = names_of("member-1");
+  CHECK(names.hosts == std::vector<std::string>{"kv", "localhost", "db1"});
+  CHECK(names.addresses.at(0) == "fd00::1");
+  CHECK(names.addresses.at(1) == "fd00::2");
   // The authority stays.
   auto before = caf::raft::read_file(home.path + "/ca.crt");
   auto link = home.path + "/client.crt";

@@ -71,7 +71,9 @@ std::string host_of(const std::string& address) {
 }
 
 /// @param pattern The first label may be `*`, which stands for any one label.
-bool fits(const std::string& pattern, const std::string& host) {
+bool fits(std::string_view pattern, std::string_view host) {
+  if (pattern.ends_with('.'))
+    pattern.remove_suffix(1);
   if (!pattern.starts_with("*."))
     return pattern == host;
   auto dot = host.find('.');
