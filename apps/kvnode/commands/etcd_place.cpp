@@ -84,7 +84,14 @@ std::string present_address(const etcd::flag_set& flags, raft::server_id id) {
   if (is_advertised && first == advertised)
     return advertised;
   auto stored = stored_address(flags, id).value_or(first);
-  return is_advertised && stored != first ? advertised : stored;
+  if (is_advertised && stored != first)
+    return advertised;
+  if (is_advertised)
+    tell(STDERR_FILENO, raft::log_level::warning,
+         fmt::format("this member stays at {}, as in --initial-cluster. To "
+                     "move it to {}, change its entry there, too",
+                     stored, advertised));
+  return stored;
 }
 
 bool lacks_list(const stored_membership& stored) {
