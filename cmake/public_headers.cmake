@@ -17,7 +17,7 @@ function(caf_raft_public_headers root result)
                http/protocol_session http/text http/tls_stream http/tokens http/worker_part
                backup/new_file backup/restore_steps offline/invitation offline/version_switch
                offline/found_cluster offline/stopped_member offline/survivors
-               support/automatic_certificate
+               data/loopback support/automatic_certificate
                support/certificate_authority support/control_groups support/countdown
                support/pem support/plain_text support/repeated_task support/tcp_socket
                support/tls_context support/tls_identity support/watched_files)

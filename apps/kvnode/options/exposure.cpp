@@ -1,5 +1,6 @@
 #include "kvnode/options/exposure.hpp"
 
+#include <caf/raft/data/loopback.hpp>
 #include <caf/raft/support/tcp_socket.hpp>
 
 #include <fmt/format.h>
@@ -13,8 +14,7 @@ namespace {
 
 /// Whether only this machine can connect to `HOST:PORT`.
 bool is_local(const std::string& address) {
-  return address.starts_with("127.") || address.starts_with("[::1]")
-         || address.starts_with("localhost:");
+  return raft::is_loopback(address) || address.starts_with("localhost:");
 }
 
 } // namespace

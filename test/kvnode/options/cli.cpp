@@ -449,6 +449,16 @@ TEST_CASE("a member announces URLs that clients can connect to") {
   };
   for (auto& x : std::vector<row>{
          {{"--port=0"}, "127.0.0.1:4711", "http://127.0.0.1:4711"},
+         {{"--listen-clients=http://127.0.0.1:1,http://[::1]:1,http://db1:2"},
+          "127.0.0.1:1",
+          "http://db1:2"},
+         {{"--listen-clients=http://localhost:1,http://0.0.0.0:2",
+           "--cluster=a:3"},
+          "127.0.0.1:1",
+          "http://a:2"},
+         {{"--listen-metrics=http://db1:2"},
+          "127.0.0.1:1",
+          "http://127.0.0.1:1"},
          {{"--host=db1"}, "10.0.0.1:9121", "http://db1:9121"},
          {{"--host=::1"}, "[::1]:9121", "http://[::1]:9121"},
          {{"--host=[::1]"}, "[::1]:9121", "http://[::1]:9121"},

@@ -19,11 +19,6 @@ bool is_number(std::string_view host) {
 
 } // namespace
 
-bool is_loopback(std::string_view address) {
-  return address.starts_with("127.") || address.starts_with("[::1]")
-         || address.starts_with("[::ffff:127.");
-}
-
 bool is_name_on_loopback(const own_address& own) {
   return !own.is_explicit && !is_number(own.host) && !is_localhost(own.host)
          && !own.found.empty()

@@ -1,14 +1,11 @@
 #pragma once
 
+#include "caf/raft/data/loopback.hpp"
+
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace caf::raft {
-
-/// Whether a numeric address can be reached from this machine only.
-/// @param address `HOST:PORT`, with IPv6 addresses in brackets.
-bool is_loopback(std::string_view address);
 
 /// The address at which a member was told to accept peers.
 struct own_address {
