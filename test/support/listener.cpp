@@ -50,6 +50,13 @@ TEST_CASE("a listener skips addresses that this machine does not have") {
   REQUIRE_FALSE(none);
   CHECK(none.error().text
         == "this machine does not have the address 192.0.2.1:0");
+  CHECK_FALSE(
+    tcp_listener::bind({"192.0.2.1:0", "127.0.0.1:0"}, {"192.0.2.1:0"}));
+}
+
+TEST_CASE("the interface of an address may be written as in a URL") {
+  CHECK(numeric_address("[fe80::1%25lo]:1") == "[fe80::1%lo]:1");
+  CHECK(numeric_address("[fe80::1%lo]:1") == "[fe80::1%lo]:1");
 }
 
 TEST_CASE("the wildcard of IPv4 stands for both families") {

@@ -146,4 +146,11 @@ inline auto make_event_loop(actor_system& sys) {
 #endif
 }
 
+/// Calls a function on the I/O thread when its loop has seen the sockets that a broker has just
+/// added. CAF 0.17 never closes a socket that is given up before that.
+template <class F>
+void when_sockets_are_watched(actor_system& sys, F then) {
+  sys.middleman().backend().post(std::move(then));
+}
+
 } // namespace caf::raft

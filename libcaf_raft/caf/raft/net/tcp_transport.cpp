@@ -2,6 +2,7 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/cluster/listening.hpp"
+#include "caf/raft/compat/middleman.hpp"
 #include "caf/raft/net/tcp_connection_actor.hpp"
 #include "caf/raft/wire/codec.hpp"
 
@@ -139,9 +140,11 @@ private:
   void open() {
     close();
     auto addresses = where_to_listen(own_, nodes_elsewhere_);
-    std::ranges::transform(further_, std::back_inserter(addresses),
-                           numeric_address);
-    auto sockets = tcp_listener::bind(with_both_families(addresses));
+    // Of the addresses of a name, one is enough. Each number must work.
+    std::vector needed{numeric_address(wanted_.address)};
+    for (const auto& x : further_)
+      addresses.push_back(needed.emplace_back(numeric_address(x)));
+    auto sockets = tcp_listener::bind(with_both_families(addresses), needed);
     if (!sockets)
       return on_failure(sockets.error());
     if (auto ok = sockets->listen(peer_backlog); !ok)
@@ -183,7 +186,7 @@ private:
 
   void answer(const result_of<std::string>& address) {
     if (auto f = std::exchange(wanted_.answer, nullptr))
-      f(address);
+      when_sockets_are_watched(self_->system(), [f, address] { f(address); });
   }
 
   void check_again_later() {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <memory>
 #include <netdb.h>
@@ -44,6 +45,11 @@ result_of<std::shared_ptr<addrinfo>> look_up(const std::string& address,
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags | AI_NUMERICSERV;
+  // A URL has `%25` before the interface of a link-local address.
+  if (auto at = parts->host.find("%25");
+      at != std::string::npos && at + 3 < parts->host.size()
+      && std::isalpha(static_cast<unsigned char>(parts->host[at + 3])) != 0)
+    parts->host.erase(at + 1, 2);
   addrinfo* first = nullptr;
   if (auto code = getaddrinfo(parts->host.c_str(), parts->port.c_str(), &hints,
                               &first))
@@ -186,7 +192,8 @@ with_both_families(const std::vector<std::string>& addresses) {
 }
 
 result_of<tcp_listener>
-tcp_listener::bind(const std::vector<std::string>& addresses) {
+tcp_listener::bind(const std::vector<std::string>& addresses,
+                   const std::vector<std::string>& needed) {
   tcp_listener result;
   failure missing{errc::invalid_argument, "no address to listen at"};
   for (auto& x : addresses) {
@@ -210,6 +217,8 @@ tcp_listener::bind(const std::vector<std::string>& addresses) {
     } else if (socket.error().code == errc::invalid_argument) {
       missing = {errc::invalid_argument,
                  fmt::format("this machine does not have the address {}", x)};
+      if (std::ranges::count(needed, x) > 0 && !x.starts_with("[::]:"))
+        return missing;
     } else {
       return socket.error();
     }

@@ -46,8 +46,10 @@ public:
   /// Binds to all of these numeric addresses, except those of a family that
   /// this machine does not support. Of several with port 0, only the first that
   /// works is bound, except that the two wildcards get the same port. Clients are refused until `listen`.
+  /// @param needed Fails if the machine lacks one of these, instead of leaving it out.
   static result_of<tcp_listener>
-  bind(const std::vector<std::string>& addresses);
+  bind(const std::vector<std::string>& addresses,
+       const std::vector<std::string>& needed = {});
 
   /// Starts to queue incoming connections, up to `backlog` at each address.
   result_of<done> listen(int backlog) const;
