@@ -128,6 +128,22 @@ struct lone_node {
 
 } // namespace
 
+TEST_CASE("the port of a catalog is closed when its node has stopped") {
+  auto descriptors = [] {
+    return std::distance(std::filesystem::directory_iterator{"/proc/self/fd"},
+                         {});
+  };
+  lone_node x;
+  x.publish(remote_port_options{});
+  auto before = descriptors();
+  // These close before the I/O loop may have seen them.
+  for (int i = 0; i < 50; ++i)
+    REQUIRE(port_for_groups::open(x.member.sys, 0, "127.0.0.1"));
+  lone_node::await([&] { return descriptors() <= before; });
+  REQUIRE(x.here->stop(60s));
+  CHECK_FALSE(x.dial(remote_client_options{}));
+}
+
 TEST_CASE_FIXTURE(lone_node, "a client has the rights of its token") {
   auto root_token = token("root", token_role::admin);
   publish(remote_port_options{

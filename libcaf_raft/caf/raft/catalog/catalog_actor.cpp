@@ -119,7 +119,8 @@ public:
 
   void on(get_client_door) {
     pending_answer{self}.give<client_door>(
-      client_door{router_, node.actors.address});
+      client_door{router_, node.actors.address,
+                  node.hold_open ? node.hold_open() : nullptr});
   }
 
   void on(const advertise& x) {

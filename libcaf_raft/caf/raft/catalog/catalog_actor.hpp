@@ -45,6 +45,8 @@ struct host {
   /// Returns what to hold while code of the application runs: the end of the node waits for
   /// that. Null once the node stops.
   std::function<std::shared_ptr<void>()> enter{};
+  /// Returns what to hold while a port is open: `node::stop` waits for that. May be empty.
+  std::function<std::shared_ptr<void>()> hold_open{};
 };
 
 result_of<done> check_options(const options& cfg);

@@ -17,6 +17,8 @@ struct client_door {
   /// Serves the clients of all groups. It ends with the catalog.
   group_router_actor router;
   std::string raft_address;
+  /// See `host::hold_open`.
+  std::shared_ptr<void> hold{};
 };
 
 struct advertise {

@@ -67,7 +67,7 @@ result_of<uint16_t> publish_catalog(const in_catalog::any_handle& catalog,
   if (!door)
     return door.error();
   auto result = open_client_port(door->router, port, interface, by,
-                                 &rights_for_catalog);
+                                 &rights_for_catalog, door->hold);
   if (!result)
     return result;
   auto usual = usual_client_address(door->raft_address, interface, *result);

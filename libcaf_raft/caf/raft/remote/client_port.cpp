@@ -5,6 +5,7 @@
 #include "caf/raft/remote/caf_protocol.hpp"
 #include "caf/raft/remote/tcp_host.hpp"
 #include "caf/raft/remote/transport_plan.hpp"
+#include "caf/raft/support/countdown.hpp"
 
 #include <caf/send.hpp>
 
@@ -47,12 +48,16 @@ public:
   static constexpr const char* name = "raft.client_port";
 
   client_port_state(scheduled_actor* self, const std::vector<int>& sockets,
-                    port_connection::setup each, transport_plan plan)
+                    port_connection::setup each, transport_plan plan,
+                    std::shared_ptr<void> hold,
+                    const std::shared_ptr<countdown>& opened)
     : self_(self),
       each_(std::move(each)),
-      plan_(std::move(plan)) {
+      plan_(std::move(plan)),
+      hold_(std::move(hold)) {
     for (auto x : sockets)
-      broker_->add_doorman(x);
+      doormen_.push_back(broker_->add_doorman(x));
+    when_sockets_are_watched(self->system(), [opened] { opened->report(); });
   }
 
   void on(const io::new_connection_msg& msg) {
@@ -83,6 +88,9 @@ public:
       post(self_, x, give_way{});
     for (auto& [number, x] : slots_->admitted)
       post(self_, x, stop{});
+    for (auto x : doormen_)
+      broker_->close(x);
+    hold_ = nullptr;
     self_->quit();
   }
 
@@ -91,6 +99,8 @@ private:
   io::abstract_broker* broker_ = dynamic_cast<io::abstract_broker*>(self_);
   port_connection::setup each_;
   transport_plan plan_;
+  std::shared_ptr<void> hold_;
+  std::vector<io::accept_handle> doormen_;
   std::shared_ptr<port_slots> slots_ = std::make_shared<port_slots>();
   uint64_t last_ = 0;
 };
@@ -151,7 +161,7 @@ std::string address_at(const std::string& interface, uint16_t port) {
 result_of<uint16_t>
 open_client_port(const group_router_actor& router, uint16_t port,
                  const std::string& interface, const remote_transport& by,
-                 rights_rule rights) {
+                 rights_rule rights, std::shared_ptr<void> hold) {
   auto& sys = router.home_system();
   auto plan = plan_for_port(by, by(sys));
   if (!plan)
@@ -167,8 +177,11 @@ open_client_port(const group_router_actor& router, uint16_t port,
   port_connection::setup each{router, rights, plan->tls, plan->tokens};
   if (plan->middleman)
     each.open_tunnel = tunnels_to(router, plan->say, number);
+  auto opened = std::make_shared<countdown>(1);
   auto acceptor = spawn_at<client_port_state>(sys, placement::io_thread,
-                                              listener->release(), each, *plan);
+                                              listener->release(), each, *plan,
+                                              std::move(hold), opened);
+  opened->wait_until(std::chrono::steady_clock::time_point::max());
   router->attach_functor([acceptor] { post_from_outside(acceptor, stop{}); });
   return static_cast<uint16_t>(std::stoul(number));
 }

@@ -32,6 +32,8 @@ transport_plan with_files(transport_plan plan, const admin::client_files& files,
   if (files.certificate || files.tokens)
     plan.file_checks = std::make_shared<repeated_task>(
       file_check_interval, [files, is_port, say = plan.say] {
+        // The I/O thread waits for this one when the port closes.
+        detail::is_node_thread = true;
         if (is_port && files.certificate)
           files.certificate->watch(say, std::chrono::system_clock::now());
         files.refresh(say);
