@@ -17,7 +17,9 @@
 #include <memory>
 #include <set>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <thread>
+#include <unistd.h>
 
 using namespace caf::raft;
 
@@ -234,6 +236,50 @@ TEST_CASE_FIXTURE(node_fixture, "clusters with the same seed have other ids") {
     ids.insert(offline::membership_of(settings.data_dir).value().cluster);
   }
   CHECK(ids.size() == 2);
+}
+
+TEST_CASE_FIXTURE(node_fixture, "a log function may throw") {
+  std::atomic<int> lines = 0;
+  settings.log = [&](log_level, std::string_view) {
+    ++lines;
+    throw std::runtime_error{"the disk is full"};
+  };
+  auto self = start();
+  CHECK(write(spawn(*self, 1).value()) == errc::none);
+  CHECK(self->stop(std::chrono::seconds(30)));
+  CHECK(lines > 0);
+}
+
+TEST_CASE_FIXTURE(node_fixture, "a factory that makes no sense is refused") {
+  auto self = start();
+  CHECK_FALSE(self->spawn_group([] { return std::unique_ptr<state_machine>{}; },
+                                {}, group_id{1}));
+  auto stop_first = [&] {
+    self->stop(std::chrono::seconds(30));
+    return std::make_unique<no_machine>();
+  };
+  CHECK_FALSE(self->spawn_group(stop_first, {}, group_id{1}));
+}
+
+TEST_CASE_FIXTURE(node_fixture, "nothing starts without free descriptors") {
+  settings.group_threads = 1;
+  auto self = start();
+  settings.data_dir = path + "/other";
+  rlimit usual{};
+  REQUIRE(getrlimit(RLIMIT_NOFILE, &usual) == 0);
+  // One or two are free: enough to get as far as an event loop of CAF.
+  auto next = dup(STDERR_FILENO);
+  close(next);
+  rlimit low{static_cast<rlim_t>(next) + 2, usual.rlim_max};
+  setrlimit(RLIMIT_NOFILE, &low);
+  auto group = spawn(*self, 1);
+  auto other = node::start(*sys, settings);
+  setrlimit(RLIMIT_NOFILE, &usual);
+  REQUIRE_FALSE(group);
+  REQUIRE_FALSE(other);
+  for (const auto& x : {group.error(), other.error()})
+    CHECK(x.text.find("ulimit -n") != x.text.npos);
+  CHECK(spawn(*self, 1));
 }
 
 TEST_CASE_FIXTURE(node_fixture, "a group above max_groups is refused") {

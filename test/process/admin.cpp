@@ -11,6 +11,7 @@
 #include "caf/raft/running_groups.hpp"
 #include "caf/raft/support/certificate_authority.hpp"
 
+#include <caf/io/middleman.hpp>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -388,6 +389,19 @@ TEST_CASE("a server takes tokens and a certificate") {
   await("the new token",
         [&] { return as("operator").post("/echo", "!").body == "operator!"; });
   CHECK(as("reader").get("/log").status == 401);
+}
+
+TEST_CASE("a server may be destroyed on the I/O thread") {
+  application x;
+  auto port = x.serve().port();
+  std::promise<void> destroyed;
+  x.nodes[0]->system().middleman().backend().post([&] {
+    x.servers.clear();
+    destroyed.set_value();
+  });
+  destroyed.get_future().wait();
+  await("the end of the server",
+        [&] { return http_client{port}.get("/livez").status != 200; });
 }
 
 TEST_CASE("invalid settings are refused with a sentence") {

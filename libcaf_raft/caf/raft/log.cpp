@@ -1,5 +1,9 @@
 #include "caf/raft/log.hpp"
 
+#include "caf/raft/assert.hpp"
+
+#include <exception>
+
 namespace caf::raft {
 
 logger::logger(const log_sink& sink, std::string prefix)
@@ -24,7 +28,13 @@ void logger::say(log_level level, std::string_view text) const {
   if (!sink_ || !*sink_)
     return;
   auto line = prefix_ + std::string{text};
-  (*sink_)({level, group_, line});
+  try {
+    (*sink_)({level, group_, line});
+  } catch (const std::exception&) {
+    // As `fmt::print` does with a full disk. A lost line must not end a member.
+    if (level <= log_level::warning)
+      detail::write_last_words("caf_raft: " + line);
+  }
 }
 
 } // namespace caf::raft

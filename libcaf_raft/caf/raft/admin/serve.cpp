@@ -3,10 +3,12 @@
 #include "caf/raft/admin/application_routes.hpp"
 #include "caf/raft/admin/health.hpp"
 #include "caf/raft/admin/request_router.hpp"
+#include "caf/raft/data/loopback.hpp"
 #include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/credentials.hpp"
 #include "caf/raft/http/http_server.hpp"
 #include "caf/raft/http/tls_stream.hpp"
+#include "caf/raft/support/headroom.hpp"
 #include "caf/raft/support/repeated_task.hpp"
 #include "caf/raft/support/tls_context.hpp"
 
@@ -54,10 +56,6 @@ result_of<tcp_listener> listen_as(const server_settings& cfg) {
   return result;
 }
 
-bool is_for_this_machine(const std::string& address) {
-  return address.starts_with("127.") || address.starts_with("[::1]:");
-}
-
 /// Operators and monitoring need little, and the memory and the files of the process
 /// belong to the application.
 http_settings modest_settings() {
@@ -68,13 +66,13 @@ http_settings modest_settings() {
   return result;
 }
 
-class running_server final : public server {
+class running_server {
 public:
   explicit running_server(server_settings cfg) : cfg_(std::move(cfg)) {
     // nop
   }
 
-  ~running_server() override {
+  ~running_server() {
     if (!http_)
       return;
     constexpr auto limit = std::chrono::milliseconds(500);
@@ -91,6 +89,8 @@ public:
     if (cfg_.max_connections == 0)
       return failure{errc::invalid_argument,
                      "max_connections must be at least 1"};
+    if (auto ok = check_headroom(/* descriptors */ 16, /* threads */ 8); !ok)
+      return ok;
     auto say = log_of(of);
     auto groups = of.groups();
     auto files = open_client_files(cfg_.tls, cfg_.tokens, say);
@@ -106,7 +106,7 @@ public:
       return listener.error();
     address_ = listener->addresses().front();
     if (!files->tokens && cfg_.tls.authority.empty()
-        && !std::ranges::all_of(listener->addresses(), is_for_this_machine))
+        && !std::ranges::all_of(listener->addresses(), is_loopback))
       say.warning(fmt::format(
         "everyone who can connect to {} may read the log and change the "
         "members. Set server_settings::tokens",
@@ -140,11 +140,11 @@ public:
     return done{};
   }
 
-  const std::string& address() const override {
+  const std::string& address() const {
     return address_;
   }
 
-  void announce_shutdown() override {
+  void announce_shutdown() {
     http_->announce_shutdown();
   }
 
@@ -159,13 +159,43 @@ private:
   std::optional<repeated_task> file_checks_;
 };
 
+/// The end of a server needs the I/O thread, on which callbacks of the application run.
+class server_owner final : public server {
+public:
+  server_owner(actor_system& sys, std::shared_ptr<running_server> x)
+    : sys_(sys),
+      server_(std::move(x)) {
+    // nop
+  }
+
+  ~server_owner() override {
+    // The actor system waits for that thread.
+    if (!detail::may_wait(sys_, "~server"))
+      sys_.spawn<detached>([x = std::make_shared<decltype(server_)>(
+                              std::move(server_))] { x->reset(); });
+  }
+
+  const std::string& address() const override {
+    return server_->address();
+  }
+
+  void announce_shutdown() override {
+    server_->announce_shutdown();
+  }
+
+private:
+  actor_system& sys_;
+  std::shared_ptr<running_server> server_;
+};
+
 } // namespace
 
 result_of<std::unique_ptr<server>> serve(node& of, server_settings cfg) {
-  auto result = std::make_unique<running_server>(std::move(cfg));
+  auto result = std::make_shared<running_server>(std::move(cfg));
   if (auto ok = result->start(of); !ok)
     return ok.error();
-  return std::unique_ptr<server>{std::move(result)};
+  return std::unique_ptr<server>{
+    std::make_unique<server_owner>(of.system(), std::move(result))};
 }
 
 } // namespace caf::raft::admin

@@ -60,6 +60,8 @@ result_of<done> detail::may_wait(actor_system& sys, std::string_view function,
 
 result_of<done> detail::ask_actor(const actor& to, caf::message request,
                                   caf::message& answer) {
+  if (!to)
+    return failure{errc::invalid_argument, "ask: the handle is empty"};
   if (auto ok = may_wait(to.home_system(), "ask", to.id()); !ok)
     return ok;
   auto result = await_answer(to, std::move(request));

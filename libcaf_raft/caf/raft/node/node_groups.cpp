@@ -5,6 +5,7 @@
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
+#include "caf/raft/support/headroom.hpp"
 
 #include <fmt/format.h>
 
@@ -115,6 +116,15 @@ result_of<group_actor> node::spawn_member(const machine_factory& make,
   setup.group = group;
   setup.cfg = std::move(cfg);
   setup.machine = make();
+  if (!setup.machine)
+    return failure{errc::invalid_argument, "the factory has returned null"};
+  // The factory may have called the node.
+  if (auto ok = impl_->check_group_id(group, setup.initial != nullptr); !ok)
+    return ok.error();
+  // With an event loop, a thread takes three descriptors.
+  if (impl_->parts->needs_thread_for(setup))
+    if (auto ok = check_headroom(/* descriptors */ 8, /* threads */ 4); !ok)
+      return ok.error();
   if (auto ok = check_versions(setup); !ok)
     return ok.error();
   auto types = setup.types();
@@ -150,7 +160,7 @@ node::spawn_with_front(const machine_factory& make, settings& cfg,
     cfg.wall_clock = [] { return std::chrono::system_clock::now(); };
   auto make_guarded = [&] {
     auto result = make();
-    if (facts.guard_queries != nullptr)
+    if (result && facts.guard_queries != nullptr)
       facts.guard_queries(
         *result,
         warn(group,
@@ -253,6 +263,9 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
     if (on_drop && !keeps_data)
       on_drop(group);
     self->forget(group, keeps_data);
+  };
+  host.hold_open = [self = impl_] {
+    return self->watch_closing(std::shared_ptr<void>{self});
   };
   host.enter = [self = impl_] { return self->enter_application(); };
   return in_catalog::spawn_catalog_actor(impl_->sys, placement::detached, *own,

@@ -109,6 +109,13 @@ node_runtime::node_runtime(actor_system& sys,
   server.node = spawn_at<node_state>(sys_, node.place, node);
 }
 
+bool node_runtime::needs_thread_for(const group_settings& x) const {
+  return group_threads_.size() < cfg_.group_threads
+         || (!x.machine->quick()
+             && (cfg_.machine_threads == 0
+                 || machine_threads_.size() < cfg_.machine_threads));
+}
+
 server_actor node_runtime::add_group(group_settings cfg) {
   auto setup = std::make_shared<server_setup>(cfg_.server);
   setup->group = cfg.group;

@@ -69,6 +69,9 @@ public:
                std::shared_ptr<storage::snapshot_store> snapshots,
                node_runtime_settings cfg);
 
+  /// Returns whether `add_group` would start a thread.
+  bool needs_thread_for(const group_settings& x) const;
+
   /// Spawns this node's member of a group.
   server_actor add_group(group_settings cfg);
 

@@ -10,6 +10,7 @@
 #include "caf/raft/storage/journaled_store.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/storage_error.hpp"
+#include "caf/raft/support/headroom.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/wire/founding_codec.hpp"
 
@@ -133,7 +134,14 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
         auto problem = list_problem(list, members);
         return with_option_names(problem.empty() ? otherwise : problem, names);
       };
-  result.server.removed = cfg.on_removed;
+  result.server.removed = [say, then = cfg.on_removed](group_id group) {
+    try {
+      if (then)
+        then(group);
+    } catch (const std::exception& x) {
+      say.of_group(group).error(fmt::format("on_removed failed: {}", x.what()));
+    }
+  };
   result.server.bar_directory = [say,
                                  path = cfg.data_dir](const std::string& why) {
     if (auto ok = storage::guarded([&] { storage::mark_outdated(path, why); });
@@ -195,6 +203,8 @@ result_of<std::unique_ptr<node>> node::start(actor_system& sys,
                    "CAF does not know the messages of the library: call "
                    "caf::raft::configure before you create an actor system"};
   if (auto ok = detail::tidy(cfg); !ok)
+    return ok.error();
+  if (auto ok = check_headroom(/* descriptors */ 24, /* threads */ 12); !ok)
     return ok.error();
   std::unique_ptr<node> result{new node};
   auto say = logger_of(cfg);
