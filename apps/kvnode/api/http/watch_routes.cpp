@@ -96,7 +96,7 @@ public:
     auto is_user = permit_.token && permit_.token->user != 0;
     auto needs_no_leader = first_ && !is_user
                            && watches_of(channel_).present().has_history;
-    if (needs_no_leader && !has_seen_more())
+    if (needs_no_leader && is_reached(first_.value - 1))
       return begin();
     // "Now" is after all writes that any member has answered.
     after_barrier([this, needs_no_leader](const raft::outcome& x) {
