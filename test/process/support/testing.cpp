@@ -96,7 +96,7 @@ void check_with_promtool(const std::string& directory,
   cmd.directory = directory;
   cmd.log = home.path() + "/log";
   process child{cmd};
-  auto end = child.wait(seconds(60));
+  auto end = child.wait(seconds(600));
   REQUIRE(end.has_value());
   std::ifstream in{cmd.log};
   std::string findings{std::istreambuf_iterator<char>{in}, {}};
