@@ -304,6 +304,22 @@ TEST_CASE("a report that throws ends neither its request nor the application") {
     json_at(client, target);
   CHECK(client.get("/metrics").status == 200);
   CHECK(x.has_logged("a reporter has failed: no report"));
+  auto replace = [](auto&, nlohmann::ordered_json& to) { to = {"open", 5}; };
+  auto other = x.serve({.reporters = {{.status = replace}}});
+  CHECK(json_at(other, "/status")["group"] == 1);
+}
+
+TEST_CASE("a server serves and ends while an actor occupies the scheduler") {
+  application x;
+  x.start();
+  auto client = x.serve();
+  std::promise<int> status;
+  x.nodes[0]->system().spawn([&] {
+    auto answer = client.get("/metrics");
+    x.servers.clear();
+    status.set_value(answer.status);
+  });
+  CHECK(status.get_future().get() == 200);
 }
 
 TEST_CASE("the changes that a client sends at once keep their order") {

@@ -83,7 +83,7 @@ struct server_settings {
 };
 
 /// Serves until it is destroyed, which must happen before the actor system is. Its
-/// destructor waits for the handlers of the application, so no handler may call it. In a callback of
+/// destructor waits for the handlers of the application, so no handler or reporter may call it. In a callback of
 /// the node, it returns at once, and the server ends in the background.
 class server {
 public:

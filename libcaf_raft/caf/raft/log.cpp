@@ -2,8 +2,6 @@
 
 #include "caf/raft/assert.hpp"
 
-#include <exception>
-
 namespace caf::raft {
 
 logger::logger(const log_sink& sink, std::string prefix)
@@ -30,7 +28,7 @@ void logger::say(log_level level, std::string_view text) const {
   auto line = prefix_ + std::string{text};
   try {
     (*sink_)({level, group_, line});
-  } catch (const std::exception&) {
+  } catch (...) {
     // As `fmt::print` does with a full disk. A lost line must not end a member.
     if (level <= log_level::warning)
       detail::write_last_words("caf_raft: " + line);

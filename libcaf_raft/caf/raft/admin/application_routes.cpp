@@ -209,6 +209,14 @@ operations operations_of(const server_settings& cfg,
   };
   operations result{.reporters = cfg.reporters, .groups = groups};
   for (auto& x : result.reporters) {
+    if (x.status)
+      x.status = [inner = x.status](const status& member, json& to) {
+        auto changed = to;
+        inner(member, changed);
+        if (!changed.is_object())
+          throw std::invalid_argument{"the status must remain an object"};
+        to = std::move(changed);
+      };
     guard(x.status, say);
     guard(x.findings, say);
     guard(x.metrics, say);

@@ -170,7 +170,7 @@ public:
 
   ~server_owner() override {
     // The actor system waits for that thread.
-    if (!detail::may_wait(sys_, "~server"))
+    if (!detail::may_wait(sys_, "~server", detail::all_groups))
       sys_.spawn<detached>([x = std::make_shared<decltype(server_)>(
                               std::move(server_))] { x->reset(); });
   }

@@ -1,5 +1,8 @@
 #include "caf/raft/catalog_handle.hpp"
 
+#include "caf/raft/assert.hpp"
+#include "caf/raft/detail/thrown_by.hpp"
+
 namespace caf::raft::in_catalog {
 
 namespace {
@@ -16,7 +19,9 @@ struct member_watcher {
   }
 
   void on(const member_started& x) const {
-    on_start(x);
+    if (auto why = thrown_by([&] { on_start(x); }))
+      detail::write_last_words(
+        "caf_raft: the function of for_each_member has failed: " + *why);
   }
 
   void on(const member_ended&) const {

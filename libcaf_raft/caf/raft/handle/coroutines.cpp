@@ -1,5 +1,7 @@
 #include "caf/raft/handle/coroutines.hpp"
 
+#include "caf/raft/support/headroom.hpp"
+
 #include "caf/raft/assert.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/thrown_by.hpp"
@@ -64,6 +66,8 @@ void response_source::await(scheduled_actor* self, behavior handlers) {
 void await_actor(actor_system& sys,
                  const std::function<void(event_based_actor*)>& begin) {
   if (auto ok = may_wait(sys, "in_actor::run", all_groups); !ok)
+    throw_failure(ok.error());
+  if (auto ok = check_headroom(/* descriptors */ 0, /* threads */ 2); !ok)
     throw_failure(ok.error());
   scoped_actor waiter{sys};
   // Detached, since the caller may occupy the only thread of the scheduler.

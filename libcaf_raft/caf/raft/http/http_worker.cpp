@@ -2,6 +2,8 @@
 
 #include "caf/raft/actor.hpp"
 
+#include <system_error>
+#include <thread>
 #include <utility>
 #include <variant>
 
@@ -17,25 +19,6 @@ constexpr size_t max_blocking_work = 64;
 
 constexpr auto group_has_ended
   = "this node has no member of the group; nothing was done";
-
-/// Runs a function when it starts.
-class work_runner {
-public:
-  using handle = stop_listener;
-  static constexpr const char* name = "raft.http_work";
-
-  work_runner(scheduled_actor* self, const std::function<void()>& run)
-    : self_(self) {
-    run();
-  }
-
-  void on(const stopped&) {
-    self_->quit();
-  }
-
-private:
-  scheduled_actor* self_;
-};
 
 } // namespace
 
@@ -208,24 +191,36 @@ void http_worker::send(group_id to, request_id id, group_request& what,
                         members->wait_for_voters, time_left, replies_});
 }
 
+/// Not on CAF's scheduler, where an actor may be waiting for the end of this server. Nor in a
+/// detached actor: if that gets no thread, the actor system never ends.
 void http_worker::start_work(request_id id, ask_work work) {
-  auto may_block = work.may_block;
-  if (may_block && ++env_.blocking > max_blocking_work) {
+  auto refuse = [&] {
     --env_.blocking;
-    return post_from_outside(replies_,
-                             outcome{.id = id, .code = errc::overloaded});
-  }
+    post_from_outside(replies_, outcome{.id = id, .code = errc::overloaded});
+  };
+  auto may_block = work.may_block;
+  if (may_block && ++env_.blocking > max_blocking_work)
+    return refuse();
   env_.worked.expect_another();
-  auto run = [&env = env_, id, to = replies_, work = std::move(work)] {
-    work.run();
-    post_from_outside(to, outcome{.id = id});
-    env.blocking -= work.may_block ? 1 : 0;
+  auto task = std::make_shared<std::function<void()>>(
+    [id, to = replies_, run = std::move(work.run)] {
+      run();
+      post_from_outside(to, outcome{.id = id});
+    });
+  auto finish = [&env = env_, task, may_block] {
+    // What it holds must not outlive the server.
+    std::exchange(*task, nullptr)();
+    env.blocking -= may_block ? 1 : 0;
     env.worked.report();
   };
-  auto where = may_block ? placement::detached : placement::scheduled;
-  post_from_outside(spawn_at<work_runner>(env_.system, where,
-                                          std::function<void()>{run}),
-                    stopped{});
+  try {
+    std::thread{finish}.detach();
+  } catch (const std::system_error&) {
+    if (!may_block)
+      return finish();
+    env_.worked.report();
+    refuse();
+  }
 }
 
 /// Each task is followed by the end of a turn.

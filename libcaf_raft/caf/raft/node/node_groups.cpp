@@ -122,7 +122,8 @@ result_of<group_actor> node::spawn_member(const machine_factory& make,
   if (auto ok = impl_->check_group_id(group, setup.initial != nullptr); !ok)
     return ok.error();
   // With an event loop, a thread takes three descriptors.
-  if (impl_->parts->needs_thread_for(setup))
+  auto needs_thread = impl_->parts->needs_thread_for(setup);
+  if (needs_thread)
     if (auto ok = check_headroom(/* descriptors */ 8, /* threads */ 4); !ok)
       return ok.error();
   if (auto ok = check_versions(setup); !ok)
@@ -133,13 +134,20 @@ result_of<group_actor> node::spawn_member(const machine_factory& make,
                                     impl_->stored_groups.contains(group), like);
       !ok)
     return ok.error();
-  if (!setup.machine->quick())
-    setup.on_machine_thread =
-      [handle = impl_->handles[group] = std::make_shared<detail::handle_id>()] {
-        detail::note_machine_thread(handle);
-      };
+  auto has_thread = std::make_shared<countdown>(setup.machine->quick() ? 0 : 1);
+  if (!setup.machine->quick()) {
+    auto handle = impl_->handles[group] = std::make_shared<detail::handle_id>();
+    setup.on_machine_thread = [handle, has_thread] {
+      detail::note_machine_thread(handle);
+      has_thread->report();
+    };
+  }
   setup.machine_use = impl_->watch_closing(setup.machine_use);
   auto result = impl_->parts->add_group(std::move(setup));
+  // Otherwise the check for the next group could take that thread. The wait has a limit, since
+  // a callback on the I/O thread may be waiting for our mutex.
+  if (needs_thread)
+    has_thread->wait_for(std::chrono::seconds(1));
   impl_->groups.emplace(group, result);
   impl_->stored_groups.insert(group);
   list_while_it_runs(impl_->running,
@@ -214,6 +222,9 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
                                      const machine_facts& facts,
                                      const detail::catalog_types& types) {
   if (auto ok = in_catalog::check_options(cfg); !ok)
+    return ok.error();
+  // For its group, its actor and the calls of the application.
+  if (auto ok = check_headroom(/* descriptors */ 0, /* threads */ 6); !ok)
     return ok.error();
   auto own = spawn_group<in_catalog::table>(cfg.catalog, in_catalog::own_group);
   if (!own)

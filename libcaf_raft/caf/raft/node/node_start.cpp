@@ -2,6 +2,7 @@
 #include "caf/raft/catalog.hpp"
 #include "caf/raft/cluster/cluster_bootstrap.hpp"
 #include "caf/raft/compat/message_types.hpp"
+#include "caf/raft/detail/thrown_by.hpp"
 #include "caf/raft/net/tcp_transport.hpp"
 #include "caf/raft/node/node_impl.hpp"
 #include "caf/raft/node/repair.hpp"
@@ -135,12 +136,8 @@ node_runtime_settings runtime_settings_of(const node_settings& cfg,
         return with_option_names(problem.empty() ? otherwise : problem, names);
       };
   result.server.removed = [say, then = cfg.on_removed](group_id group) {
-    try {
-      if (then)
-        then(group);
-    } catch (const std::exception& x) {
-      say.of_group(group).error(fmt::format("on_removed failed: {}", x.what()));
-    }
+    if (auto why = then ? thrown_by([&] { then(group); }) : std::nullopt)
+      say.of_group(group).error("on_removed has failed: " + *why);
   };
   result.server.bar_directory = [say,
                                  path = cfg.data_dir](const std::string& why) {
