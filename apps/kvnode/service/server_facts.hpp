@@ -62,6 +62,11 @@ struct server_facts final : user_source {
   std::span<const reporter> reporters{};
   /// The open calls of gRPC's Health/Watch.
   mutable std::atomic<size_t> health_watches = 0;
+  /// The large messages that wait until this member knows the sessions of their senders, in bytes.
+  mutable std::atomic<size_t> held_for_strangers = 0;
+  /// The most that the requests under way copy on the disk, in bytes. Requests share this counter.
+  std::shared_ptr<std::atomic<uint64_t>> copied_bytes
+    = std::make_shared<std::atomic<uint64_t>>();
   std::shared_ptr<watch_counts> watches = std::make_shared<watch_counts>();
   /// Replaces `max_transaction_parts`.
   uint32_t max_parts = max_transaction_parts;

@@ -38,15 +38,21 @@ public:
     // nop
   }
 
+  ~held_call() override {
+    give_room_back();
+  }
+
+  held_call(const held_call&) = delete;
+  held_call& operator=(const held_call&) = delete;
+
   void on_message(std::string_view bytes) override {
     if (real_)
       return real_->on_message(bytes);
     messages_.emplace_back(bytes);
     held_bytes_ += sizeof(std::string) + bytes.size();
-    // Anybody can make up a session that is unknown so far.
-    if (held_bytes_ > guaranteed_bytes && is_from_stranger())
-      refuse(start_.facts.doubts_users() ? error_of(raft::errc::no_leader)
-                                         : invalid_token());
+    if (held_bytes_ > guaranteed_bytes && is_from_stranger() && !take_room())
+      refuse(error_of(start_.facts.doubts_users() ? raft::errc::no_leader
+                                                  : raft::errc::overloaded));
     else if (messages_.size() == 1)
       begin_to_wait();
     else if (held_bytes_ > max_held_bytes)
@@ -99,6 +105,18 @@ private:
   static constexpr int max_pauses = std::chrono::seconds(3) / pause;
   static constexpr size_t max_held_bytes = 1 << 20;
 
+  /// A session that is unknown so far may have just begun at another member. But anybody can
+  /// make one up, so all of them share a limit.
+  bool take_room() {
+    auto& all = start_.facts.held_for_strangers;
+    auto more = held_bytes_ - std::exchange(room_, held_bytes_);
+    return (all += more) <= (size_t{8} << 20) + 2 * start_.facts.max_value;
+  }
+
+  void give_room_back() {
+    start_.facts.held_for_strangers -= std::exchange(room_, 0);
+  }
+
   void begin_to_wait() {
     if (until_ != awaited_state::caught_up)
       return start_.channel.set_alarm(pause);
@@ -112,6 +130,7 @@ private:
   }
 
   void go_on() {
+    give_room_back();
     real_ = open_(start_);
     for (const auto& x : std::exchange(messages_, {}))
       real_->on_message(x);
@@ -120,6 +139,8 @@ private:
   }
 
   void refuse(const rpc_error& x) {
+    give_room_back();
+    messages_.clear();
     refused_call{start_, x}.fail(x);
   }
 
@@ -129,6 +150,8 @@ private:
   std::unique_ptr<call> real_;
   std::vector<std::string> messages_;
   size_t held_bytes_ = 0;
+  /// The part of `server_facts::held_for_strangers`.
+  size_t room_ = 0;
   int pauses_ = 0;
   bool has_all_ = false;
 };

@@ -589,3 +589,29 @@ TEST_CASE_FIXTURE(users_fixture,
   facts->has_leader = false;
   CHECK(status() == 503);
 }
+
+TEST_CASE_FIXTURE(users_fixture,
+                  "a large request waits until its session has arrived") {
+  auto body = fmt::format(R"({{"key":"YQ==","value":"{}"}})",
+                          std::string(8000, 'x'));
+  auto status = [&] {
+    auto request = request_for(http_method::post, "/v3/kv/put", body);
+    request.authorization = token;
+    facts->changes = history;
+    facts->had_users = true;
+    facts->has_caught_up = false;
+    facts->has_passed_barrier = false;
+    renew_channel();
+    running = route(request, options).open(*channel);
+    facts->changes = store.content;
+    facts->has_caught_up = true;
+    running->on_message(body);
+    channel->settle();
+    return channel->status;
+  };
+  CHECK(status() == 200);
+  CHECK(facts->held_for_strangers == 0);
+  INFO("made-up sessions cannot take all memory");
+  facts->held_for_strangers = 1 << 30;
+  CHECK(status() == 429);
+}
