@@ -14,6 +14,10 @@ namespace {
 /// The reserve of the disk has room for the smaller writes that are under way.
 constexpr uint64_t least_promised_space = 2 << 10;
 
+/// The log holds back values, but not the tiny entries that copy them. So a member leaves room for
+/// the copies that this many members may admit at the same time.
+constexpr uint64_t members_that_copy = 8;
+
 struct value_sizes {
   size_t largest = 0;
   uint64_t sum = 0;
@@ -66,6 +70,17 @@ store_error refusal_of(const server_facts& facts, const store_rights& client,
     return store_error::no_space;
   if (needed >= least_promised_space)
     space = facts.content->folder()->promise(needed);
+  if (sizes.kept == 0)
+    return store_error::none;
+  auto others = facts.copied_bytes->fetch_add(needed);
+  space = {nullptr, [promised = space, all = facts.copied_bytes,
+                     needed](void*) { *all -= needed; }};
+  if (others > 0
+      && !facts.content->shared_state()->values->admits(members_that_copy
+                                                        * (others + needed))) {
+    space = nullptr;
+    return store_error::busy;
+  }
   return store_error::none;
 }
 

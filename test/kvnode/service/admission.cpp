@@ -133,13 +133,20 @@ TEST_CASE_FIXTURE(served_store, "values under way count for the disk") {
     return admit(facts, {}, transaction{.success = {x}});
   };
   std::string value(1 << 20, 'x');
-  // Each row ends with a third of the reserve left. New values go to the log, too.
-  for (auto [put, count] : {std::pair{put_key{"a", value}, 5},
-                            {put_key{.key = "a", .keeps_value = true}, 11}}) {
-    std::vector<admitted_request> under_way;
-    for (auto i = 0; i < count; ++i)
-      REQUIRE(under_way.emplace_back(send(put)).refusal == store_error::none);
-    CHECK(send(put).refusal == store_error::no_space);
-    CHECK(send({"a", ""}).refusal == store_error::none);
+  put_key copy{.key = "a", .keeps_value = true};
+  // Other members admit copies, too, and the log does not hold them back.
+  for (auto i = 0; i < 2; ++i) {
+    auto first = send(copy);
+    CHECK(first.refusal == store_error::none);
+    CHECK(send(copy).refusal == store_error::busy);
   }
+  // New values go to the log, too.
+  std::vector<admitted_request> under_way;
+  for (auto i = 0; i < 5; ++i)
+    REQUIRE(under_way.emplace_back(send({"a", value})).refusal
+            == store_error::none);
+  CHECK(send({"a", value}).refusal == store_error::no_space);
+  under_way.push_back(send(copy));
+  CHECK(send(copy).refusal == store_error::no_space);
+  CHECK(send({"a", ""}).refusal == store_error::none);
 }
