@@ -87,7 +87,7 @@ std::string present_address(const etcd::flag_set& flags, raft::server_id id) {
   if (is_advertised && stored != first)
     return advertised;
   if (is_advertised)
-    tell(STDERR_FILENO, raft::log_level::warning,
+    tell(STDERR_FILENO, raft::log_level::info,
          fmt::format("this member stays at {}, as in --initial-cluster. To "
                      "move it to {}, change its entry there, too",
                      stored, advertised));
@@ -145,9 +145,10 @@ etcd::member_place place_of_restored(const etcd::flag_set& flags,
       && listed_addresses(flags) != result.members)
     tell(STDERR_FILENO, raft::log_level::warning,
          fmt::format("--initial-cluster is ignored: {} was restored for the "
-                     "members at {}. If the cluster has formed, change an "
-                     "address with etcdctl member update. Otherwise move the "
-                     "directory aside and restore again",
+                     "members at {}. To change that, move it aside and restore "
+                     "again. If the others have formed their cluster, run "
+                     "etcdctl member update instead of the restore, and start "
+                     "with --initial-cluster-state existing",
                      data_dir_of(flags), fmt::join(result.members, ", ")));
   return result;
 }

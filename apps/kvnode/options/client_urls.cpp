@@ -2,14 +2,15 @@
 
 #include <caf/raft/data/loopback.hpp>
 #include <caf/raft/node_address.hpp>
+#include <caf/raft/support/tcp_socket.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
-#include <span>
 
 namespace kvnode {
 
@@ -45,8 +46,15 @@ std::string client_urls_of(const options& opts, const std::string& bound,
                        address.substr(address.rfind(':')));
   };
   // At a loopback address, a client on another machine would reach another member.
-  if (raft::is_loopback(bound) && !opts.ports.empty())
-    for (const auto& x : std::span{opts.ports}.subspan(1))
+  // A name may stand for one, too, so numbers come first.
+  auto others = opts.ports;
+  if (!others.empty())
+    others.erase(others.begin());
+  std::ranges::stable_partition(others, [](const client_port& x) {
+    return !raft::numeric_address(with_brackets(x.host) + ":1").empty();
+  });
+  if (raft::is_loopback(bound))
+    for (const auto& x : others)
       if (auto address = fmt::format("{}:{}", with_brackets(x.host), x.port);
           !x.only_monitors && !x.only_routes && x.port != 0
           && x.host != "localhost" && !raft::is_loopback(address))

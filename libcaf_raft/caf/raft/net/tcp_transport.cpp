@@ -140,8 +140,11 @@ private:
   void open() {
     close();
     auto addresses = where_to_listen(own_, nodes_elsewhere_);
-    // Of the addresses of a name, one is enough. Each number must work.
-    std::vector needed{numeric_address(wanted_.address)};
+    // Of the addresses of a name, one is enough. Each further address must work, too.
+    if (!further_.empty())
+      if (auto trial = tcp_listener::bind(addresses); !trial)
+        return on_failure(trial.error());
+    std::vector<std::string> needed;
     for (const auto& x : further_)
       addresses.push_back(needed.emplace_back(numeric_address(x)));
     auto sockets = tcp_listener::bind(with_both_families(addresses), needed);
