@@ -50,7 +50,7 @@ std::string client_urls_of(const options& opts, const std::string& bound,
   auto others = opts.ports;
   if (!others.empty())
     others.erase(others.begin());
-  std::ranges::stable_partition(others, [](const client_port& x) {
+  std::stable_partition(others.begin(), others.end(), [](const client_port& x) {
     return !raft::numeric_address(with_brackets(x.host) + ":1").empty();
   });
   if (raft::is_loopback(bound))
