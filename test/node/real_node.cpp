@@ -262,8 +262,10 @@ TEST_CASE_FIXTURE(node_fixture, "a factory that makes no sense is refused") {
 }
 
 TEST_CASE_FIXTURE(node_fixture, "nothing starts without free descriptors") {
-  settings.group_threads = 1;
+  settings.group_threads = 2;
   auto self = start();
+  // After this, the node needs no further files by itself.
+  REQUIRE(write(spawn(*self, 1).value()) == errc::none);
   settings.data_dir = path + "/other";
   rlimit usual{};
   REQUIRE(getrlimit(RLIMIT_NOFILE, &usual) == 0);
@@ -272,14 +274,14 @@ TEST_CASE_FIXTURE(node_fixture, "nothing starts without free descriptors") {
   close(next);
   rlimit low{static_cast<rlim_t>(next) + 2, usual.rlim_max};
   setrlimit(RLIMIT_NOFILE, &low);
-  auto group = spawn(*self, 1);
+  auto group = spawn(*self, 2);
   auto other = node::start(*sys, settings);
   setrlimit(RLIMIT_NOFILE, &usual);
   REQUIRE_FALSE(group);
   REQUIRE_FALSE(other);
   for (const auto& x : {group.error(), other.error()})
     CHECK(x.text.find("ulimit -n") != x.text.npos);
-  CHECK(spawn(*self, 1));
+  CHECK(spawn(*self, 2));
 }
 
 TEST_CASE_FIXTURE(node_fixture, "a group above max_groups is refused") {
