@@ -304,7 +304,9 @@ TEST_CASE("a report that throws ends neither its request nor the application") {
     json_at(client, target);
   CHECK(client.get("/metrics").status == 200);
   CHECK(x.has_logged("a reporter has failed: no report"));
-  auto replace = [](auto&, nlohmann::ordered_json& to) { to = {"open", 5}; };
+  auto replace = [](const raft::status&, nlohmann::ordered_json& to) {
+    to = nlohmann::ordered_json::array();
+  };
   auto other = x.serve({.reporters = {{.status = replace}}});
   CHECK(json_at(other, "/status")["group"] == 1);
 }
