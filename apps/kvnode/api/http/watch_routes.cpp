@@ -162,8 +162,8 @@ private:
     return revision <= watches_of(channel_).present().newest.value;
   }
 
-  /// A revision of the future is no id: the client would seem to come from another cluster.
-  /// Without one, it repeats its `from`, or the id that it had.
+  /// Leaves out the id if this member has not reached the revision. A client that resumed with
+  /// such an id would seem to come from another cluster.
   std::string id_line(uint64_t revision) const {
     return is_reached(revision) ? fmt::format("id: {}\n", revision) : "";
   }

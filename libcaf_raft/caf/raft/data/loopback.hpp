@@ -4,7 +4,7 @@
 
 namespace caf::raft {
 
-/// Whether a numeric address can be reached from this machine only.
+/// Returns whether only this machine can connect to a numeric address.
 /// @param address `HOST:PORT`, with IPv6 addresses in brackets.
 constexpr bool is_loopback(std::string_view address) {
   return address.starts_with("127.") || address.starts_with("[::1]")

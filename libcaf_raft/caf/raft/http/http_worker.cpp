@@ -208,7 +208,7 @@ void http_worker::start_work(request_id id, ask_work work) {
       post_from_outside(to, outcome{.id = id});
     });
   auto finish = [&env = env_, task, may_block] {
-    // What it holds must not outlive the server.
+    // Destroy the task before the report, after which the server may end.
     std::exchange(*task, nullptr)();
     env.blocking -= may_block ? 1 : 0;
     env.worked.report();
