@@ -157,6 +157,13 @@ TEST_CASE("a lease read is stale if clocks drift beyond the bound") {
 
 TEST_CASE("a member that has just restarted keeps its pledge") {
   leased_cluster it;
+  auto changed = with_leases();
+  SUBCASE("with the same lease") {
+  }
+  SUBCASE("with a shorter lease") {
+    changed.lease_duration = 1ms;
+  }
+  it.sim.set_settings(it.third, changed);
   CHECK_FALSE(it.is_deposed_after_restart());
   CHECK(it.read(it.leader, read_as::lease{}) == "old as lease");
 }

@@ -222,7 +222,7 @@ option_rows raft_rows(options& to) {
      "How long a transfer of leadership holds against higher priorities"},
     {"--lease", time_between(to.group.lease_duration, 0ms, one_day),
      "For how long a heartbeat lets the leader answer reads with "
-     "?consistency=lease alone; 0: never [the election timeout]"},
+     "?consistency=lease alone; 0: never [--election-timeout, or 1 s]"},
     {"--snapshot-entries",
      number_between(to.group.snapshot_entries, 1, uint64_t{1} << 40),
      "Take a snapshot every N applied entries and remove the log before it, "

@@ -76,10 +76,12 @@ void allow_for_large_values(raft::settings& to, uint64_t max_value) {
 
 void complete_times(options& xs) {
   auto& group = xs.group;
-  if (!was_given(xs, "--election-timeout"))
-    allow_for_large_values(group, xs.max_value);
+  // It must not grow with --max-value: after a restart with a lower one, the
+  // member would forget the rest of its pledge.
   if (!was_given(xs, "--lease"))
     group.lease_duration = group.election_timeout;
+  if (!was_given(xs, "--election-timeout"))
+    allow_for_large_values(group, xs.max_value);
   // A value is copied several times: from the client, to peers and to the disk.
   if (!was_given(xs, "--request-timeout"))
     group.request_timeout = std::max<raft::timespan>(

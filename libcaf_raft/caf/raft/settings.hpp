@@ -136,8 +136,8 @@ struct settings {
   /// is refused although your own `fields` can read the old data.
   bool check_types = true;
 
-  /// After each heartbeat and after its start, this member helps to elect no other
-  /// leader for this long; at most `election_timeout`. If a quorum does so, the
+  /// After each heartbeat, this member helps to elect no other leader for this long; at most
+  /// `election_timeout`, which also applies after its start. If a quorum does so, the
   /// leader answers `read_as::lease` alone. Zero disables leases.
   timespan lease_duration{};
 

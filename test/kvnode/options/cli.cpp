@@ -80,6 +80,7 @@ TEST_CASE("a large --max-value raises the default timeouts") {
   auto x = parsed({"--max-value", "67108864"}).group;
   CHECK(x.election_timeout == 4096ms);
   CHECK(x.election_jitter == 1s);
+  CHECK(x.lease_duration == 1s);
   CHECK(x.request_timeout == 20480ms);
   CHECK(parsed({"--max-value", "16777215"}).group.election_timeout < 1024ms);
   CHECK(parsed({"--max-value", "15000000"}).group.request_timeout == 5s);

@@ -144,10 +144,11 @@ public:
       applier_(std::move(applier)),
       tenure_(last),
       progress_(std::move(progress)) {
-    if (env_->cfg.lease_duration > timespan::zero())
-      lease_ = std::make_shared<shared_lease>();
-    // Before a restart, this member may have pledged.
-    pledge(now(self));
+    if (env_->cfg.lease_duration == timespan::zero())
+      return;
+    lease_ = std::make_shared<shared_lease>();
+    // Before a restart, this member may have pledged, even with a longer lease.
+    pledged_until_ = now(self) + env_->cfg.election_timeout;
   }
 
   // -- the present tenure -----------------------------------------------------
@@ -194,7 +195,7 @@ public:
 
   /// Call this before the role answers a heartbeat (core/read_lease.hpp).
   void pledge(time_point time) {
-    pledged_until_ = time + env_->cfg.lease_duration;
+    pledged_until_ = std::max(pledged_until_, time + env_->cfg.lease_duration);
   }
 
   /// Sends a message to the role, if there is one.
@@ -250,7 +251,7 @@ private:
   tenure_id tenure_;
   leader_contact leader_;
   /// Unlike `leader_`, this outlasts tenures: any message may bring a newer term.
-  time_point pledged_until_;
+  time_point pledged_until_ = time_point::min();
   std::shared_ptr<shared_lease> lease_;
   machine_progress_ptr progress_;
   bool is_ending_ = false;
