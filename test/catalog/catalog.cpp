@@ -18,6 +18,7 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <atomic>
 #include <condition_variable>
 #include <filesystem>
 #include <fstream>
@@ -460,6 +461,17 @@ TEST_CASE_FIXTURE(cluster, "repair and recovery know that a group has members "
   std::filesystem::create_symlink("unmounted", me.data_dir + "/machine-state");
   check_refused(offline::repair_directory(me, {}), errc::storage_failed,
                 "a link to nothing");
+}
+
+TEST_CASE_FIXTURE(cluster, "the function of for_each_member cannot wait") {
+  start({1, 2, 3});
+  auto code = std::make_shared<std::atomic<errc>>(errc::none);
+  in_catalog::for_each_member(at[1], [code, catalog = at[1]](auto& x) {
+    if (auto removed = ask(catalog, in_catalog::remove{x.group.name}); !removed)
+      *code = removed.error().code;
+  });
+  ask(at[1], in_catalog::create{"a"}).value();
+  CHECK(eventually([&] { return *code == errc::rejected; }));
 }
 
 TEST_CASE_FIXTURE(cluster, "the catalog refuses what cannot work") {

@@ -36,6 +36,7 @@ group_of<Machine> handle_in(const member_started& x) {
 }
 
 /// Calls `f` for each member that runs at the node of a catalog, now or later.
+/// `f` must not wait: `ask` is `rejected` there.
 /// @returns An actor that ends with the catalog. It can be ignored.
 actor for_each_member(const any_handle& catalog,
                       std::function<void(const member_started&)> f);

@@ -131,6 +131,15 @@ using answer_to = decltype(detail::answer_in(
 /// node or a group.
 extern constinit thread_local bool is_node_thread;
 
+/// Keeps the application from waiting on this thread until the end of a scope.
+struct node_thread_scope {
+  ~node_thread_scope() {
+    is_node_thread = before;
+  }
+
+  bool before = std::exchange(is_node_thread, true);
+};
+
 using handle_id = std::atomic<actor_id>;
 
 /// Notes that this thread runs the state machine behind a handle, and nothing

@@ -2,6 +2,7 @@
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/detail/thrown_by.hpp"
+#include "caf/raft/group.hpp"
 
 namespace caf::raft::in_catalog {
 
@@ -19,6 +20,7 @@ struct member_watcher {
   }
 
   void on(const member_started& x) const {
+    detail::node_thread_scope scope;
     if (auto why = thrown_by([&] { on_start(x); }))
       detail::write_last_words(
         "caf_raft: the function of for_each_member has failed: " + *why);

@@ -48,7 +48,7 @@ result_of<done> detail::may_wait(actor_system& sys, std::string_view function,
   if (is_io_thread || is_node_thread || awaits_itself)
     return refuse(" would block a thread that the node needs: it was called on "
                   "the I/O thread (as the function of while_leading is), in a "
-                  "state machine or in the log function. Nothing was done. "
+                  "state machine or in a callback. Nothing was done. "
                   "Call it from main or a thread of your own; for requests, "
                   "spawn an actor that uses `request`");
   if (!sys.has_middleman()

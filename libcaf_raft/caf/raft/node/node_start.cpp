@@ -43,11 +43,19 @@ open_certificate(const node_settings& cfg, const logger& say) {
   auto is_used = cfg.tls.peers != tls_mode::off;
   auto found = tls_context::open(files, is_used ? tls_purpose::members
                                                 : tls_purpose::clients);
-  // A certificate that names an id cannot be checked against a guess.
-  if (!found || !is_used
-      || (cfg.on_other_id && cfg.join
-          && !(*found)->present().names.members.empty()))
+  if (!found || !is_used)
     return found;
+  // A certificate that names an id cannot be checked against a guess.
+  if (auto named = (*found)->present().names.members;
+      cfg.on_other_id && cfg.join && !named.empty()) {
+    (*found)->check_next(
+      [named, address = cfg.members[cfg.id.value - 1]](auto&, auto& names) {
+        return names.members == named
+                 ? ""
+                 : identity_problem(names, named.front(), address);
+      });
+    return found;
+  }
   auto& address = cfg.members[cfg.id.value - 1];
   auto problem = identity_problem((*found)->present().names, cfg.id, address);
   if (problem.empty()) {
@@ -95,19 +103,10 @@ std::string wildcard_problem(const std::string& address) {
     address);
 }
 
-/// Keeps the application from waiting on this thread until the end of a scope.
-struct node_thread_scope {
-  ~node_thread_scope() {
-    detail::is_node_thread = before;
-  }
-
-  bool before = std::exchange(detail::is_node_thread, true);
-};
-
 logger logger_of(const node_settings& cfg) {
   log_line_sink sink = [plain = cfg.log,
                         with_group = cfg.log_lines](const log_line& x) {
-    node_thread_scope scope;
+    detail::node_thread_scope scope;
     if (with_group)
       with_group(x);
     else if (plain)
