@@ -202,6 +202,37 @@ TEST_CASE("with the id of its cluster, member 1 founds no second one") {
   CHECK(servers.client(1).get("/kv/a").body == "1");
 }
 
+TEST_CASE("members say so while another one announces a wrong address") {
+  cluster servers{{.members = 4, .joining = 1, .args = quick_timing()}};
+  for (auto id : {1, 2, 3})
+    servers.start(id);
+  await_voters(servers, 3, {1, 2, 3});
+  auto warns = [&] {
+    return servers.client(1).get("/explain").body.find("wrong_address")
+           != std::string::npos;
+  };
+  CHECK(!warns());
+  servers.kill(3);
+  auto kvnode = servers.command_of(3);
+  auto nowhere = address_of(servers, 4);
+  kvnode.args[4] = servers.list(2) + "," + nowhere;
+  kvnode.args.insert(kvnode.args.end(), {"--listen", address_of(servers, 3)});
+  for (auto restarts = 0; restarts < 2; ++restarts) {
+    process child{kvnode};
+    await("a finding", warns);
+    await("a line in the log", [&] {
+      return servers.log_of(1).find("announces, " + nowhere)
+             != std::string::npos;
+    });
+  }
+  // The advice helps.
+  servers.start(3);
+  await("the right address", [&] {
+    auto members = insist(servers, 1, {"GET", "/members", ""}).body;
+    return members.find(nowhere) == std::string::npos && !warns();
+  });
+}
+
 TEST_CASE(
   "a member says so while its list has members that its cluster lacks") {
   cluster servers{{.members = 2, .joining = 1, .args = quick_timing()}};

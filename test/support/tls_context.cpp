@@ -1,6 +1,8 @@
 #include "caf/raft/support/tls_context.hpp"
 
+#include "caf/raft/data/renewal.hpp"
 #include "caf/raft/support/pem.hpp"
+#include "caf/raft/support/shown_certificates.hpp"
 #include "caf/raft/support/tls_session.hpp"
 #include "fixtures/tls_support.hpp"
 
@@ -204,6 +206,45 @@ TEST_CASE("a certificate is valid as long as its authority is") {
   // An expired one can be loaded: the member must start, and others decide.
   context = authority.context(authority.certificate(1, {}, years(2020, 2021)));
   CHECK(context->present().period == years(2020, 2021));
+}
+
+TEST_CASE("a renewal does not hide that the authority ends") {
+  test_authority authority;
+  auto now = year(2100) - std::chrono::days(20);
+  auto renewed
+    = authority.context(authority.certificate(1, {}, {now, year(2101)}));
+  auto x = renewed->status(now);
+  CHECK(x.ends_with_authority);
+  CHECK(should_renew(x.lifetime, x.left));
+  x = renewed->status(year(2099));
+  CHECK(x.left > x.lifetime);
+  CHECK(!authority.context(authority.certificate(1))
+           ->status(now)
+           .ends_with_authority);
+}
+
+TEST_CASE("a refused file shows, whichever certificate expires first") {
+  stored_certificates stored;
+  stored.write(stored.authority.certificate(1));
+  auto context = tls_context::open(stored.files, tls_purpose::members).value();
+  auto urgent = stored.authority.context(
+    stored.authority.certificate(1, {}, years(2020, 2040)));
+  shown_certificates all;
+  all.add(context);
+  all.add(urgent);
+  CHECK(!all.most_urgent(year(2030))->is_outdated);
+  stored.write(stored.files.authority, "nonsense");
+  CHECK(context->refresh());
+  CHECK(!context->refresh());
+  CHECK(all.most_urgent(year(2030))->is_outdated);
+  CHECK(all.most_urgent(year(2030))->expires == year(2040));
+}
+
+TEST_CASE("an authority that cannot sign is refused") {
+  auto by = make_authority(key_algorithm::p256, years(2020, 2100));
+  openssl_ptr<EVP_PKEY> key{EVP_PKEY_Q_keygen(nullptr, nullptr, "X25519")};
+  by.key = pem_of(key.get());
+  CHECK(!issue_certificate(by, {.name = "a", .period = years(2020, 2100)}));
 }
 
 TEST_CASE("a certificate may be saved by any editor") {

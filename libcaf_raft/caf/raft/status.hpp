@@ -105,8 +105,15 @@ struct certificate_status {
   wall_time expires{};
   /// The time until then; negative once it has expired.
   timespan left{};
-  /// The time for which it is valid altogether.
+  /// The time for which it is valid altogether; or that of the authority, if that ends first.
   timespan lifetime{};
+  /// An authority ends first, so a new certificate from it does not help.
+  bool ends_with_authority = false;
+  /// A changed file for TLS cannot be used, so its former content is still in use.
+  bool is_outdated = false;
+
+  CAF_RAFT_ALL_MEMBERS(expires, left, lifetime, ends_with_authority,
+                       is_outdated)
 };
 
 /// One member of one group at one moment. `snapshot_index <= applied_index <=
@@ -169,4 +176,5 @@ struct status {
 
 } // namespace caf::raft
 
+CAF_RAFT_BOUND_MEMBERS(caf::raft::certificate_status, 3)
 CAF_RAFT_BOUND_MEMBERS(caf::raft::snapshot_status, 5)

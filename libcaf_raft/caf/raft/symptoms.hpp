@@ -44,9 +44,12 @@ struct connection_status {
   /// Empty without a connection.
   std::string version{};
   peer_traffic traffic{};
+  /// Set if the member did not answer at the address that it announces, but then did at
+  /// `address`: the announced one and the error, for people.
+  std::string address_problem{};
 
   CAF_RAFT_ALL_MEMBERS(id, address, connected, problem, tls_problem, version,
-                       traffic)
+                       traffic, address_problem)
 };
 
 /// A snapshot that the leader sends to another member.

@@ -101,7 +101,7 @@ metric health_metric(const status& member, std::span<const reporter> more) {
 }
 
 reporter reporter_of(const client_files& files) {
-  auto add = [files](const status&, std::vector<finding>& to) {
+  auto add = [files](const status& member, std::vector<finding>& to) {
     constexpr auto advice
       = "Correct the file before the next start. The log says what is wrong.";
     if (files.tokens && files.tokens->is_outdated())
@@ -109,7 +109,7 @@ reporter reporter_of(const client_files& files) {
         {"tokens_refused", log_level::error,
          "The file of tokens cannot be used, so the former tokens stay valid.",
          advice});
-    if (files.certificate && files.certificate->is_outdated())
+    if (member.certificate && member.certificate->is_outdated)
       to.push_back({"certificate_refused", log_level::error,
                     "A changed file for TLS cannot be used, so the former "
                     "certificate, authority and revocation list stay in use.",

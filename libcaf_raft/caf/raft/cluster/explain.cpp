@@ -277,6 +277,18 @@ void leader_contact(const status& x, findings& to) {
       .about({x.leader});
 }
 
+void announced_addresses(const status& x, findings& to) {
+  for (auto& y : x.symptoms.connections)
+    if (!y.address_problem.empty())
+      to.add("wrong_address", warning,
+             "Member {} did not answer at the address that it announces, {}. "
+             "This member reaches it at {}, but may not after a restart.",
+             y.id.value, y.address_problem, y.address)
+        .advise("Correct the address in that member's own list, or open the "
+                "network to it. Then restart that member.")
+        .about({y.id});
+}
+
 // -- encryption ---------------------------------------------------------------
 
 void certificate(const status& x, findings& to) {
@@ -284,9 +296,13 @@ void certificate(const status& x, findings& to) {
     return;
   auto left = x.certificate->left;
   auto early = left - x.certificate->lifetime;
-  constexpr auto advice = "If the clock of this machine is right, replace the "
-                          "file and that of its key. The member notices that "
-                          "by itself.";
+  auto advice
+    = x.certificate->ends_with_authority
+        ? "It ends with its authority. If the clock of this machine is "
+          "right, replace the authority, and then the certificate."
+        : "If the clock of this machine is right, replace the "
+          "file and that of its key. The member notices that "
+          "by itself.";
   if (early > timespan{})
     to.add("certificate_not_yet_valid", error,
            "The certificate of this member becomes valid in {}. New "
@@ -589,6 +605,7 @@ void member(const status& x, findings& to) {
   versions(x, to);
   outbox(x, to);
   encryption(x, to);
+  announced_addresses(x, to);
   member_list(x, to);
 }
 

@@ -165,6 +165,11 @@ void node_state::say_link(const peer_link_changed& msg, bool lost) {
     matter += " at " + msg.address;
     peer = fmt::format("member {} at {}", msg.id.value, msg.address);
   }
+  if (auto problem = peers_.address_problem(msg.id); !problem.empty())
+    say(log_level::warning, "announced by " + to_string(msg.id),
+        fmt::format("{} does not answer at the address that it announces, {}. "
+                    "Correct it in the list of that member",
+                    peer, problem));
   if (msg.connected && !msg.tls_problem.empty())
     say(log_level::warning, matter,
         fmt::format("connected to {}, but TLS does not protect the connection: "

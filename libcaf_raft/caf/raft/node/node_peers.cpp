@@ -3,6 +3,8 @@
 #include "caf/raft/net/peer_actor.hpp"
 #include "caf/raft/wire/codec.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -68,6 +70,7 @@ bool node_peers::meet(const hello& sender, const hello& me) {
   }
   add(sender.id, addresses, me);
   peers_.at(sender.id).dialled_back = true;
+  peers_.at(sender.id).unconfirmed = sender.address;
   if (sender.cluster)
     last_seen_at_[sender.id] = sender.address;
   return true;
@@ -75,7 +78,8 @@ bool node_peers::meet(const hello& sender, const hello& me) {
 
 /// Whether our peer looks for the node at the wrong address: it does not know
 /// the reported one, or is connected to the node's previous address or to a
-/// node without a cluster that has the same id.
+/// node without a cluster that has the same id. An address that has never worked
+/// is tried first again, too.
 bool node_peers::is_elsewhere(const peer& known, const hello& sender,
                               const hello& me) {
   if (sender.address == me.address)
@@ -85,6 +89,10 @@ bool node_peers::is_elsewhere(const peer& known, const hello& sender,
     auto [i, is_first] = last_seen_at_.try_emplace(sender.id, sender.address);
     moved = std::exchange(i->second, sender.address) != sender.address;
   }
+  auto has_failed = known.link.connected && !known.unconfirmed_error.empty();
+  if (sender.address == known.unconfirmed && !has_failed
+      && known.addresses.front() != sender.address)
+    return true;
   if (!known.link.connected)
     return !lists(known.addresses, sender.address);
   return moved
@@ -162,14 +170,31 @@ bool node_peers::on(const peer_link_changed& msg) {
   auto i = peers_.find(msg.id);
   if (i == peers_.end() || i->second.handle != msg.peer)
     return false;
-  i->second.link = msg;
+  auto& x = i->second;
+  // The node may come back with another network.
+  if (x.link.connected)
+    x.unconfirmed_error.clear();
+  x.link = msg;
   // Try the address that worked first next time.
-  auto& known = i->second.addresses;
-  if (auto at = std::ranges::find(known, msg.address);
-      msg.connected && at != known.end())
-    std::rotate(known.begin(), at, at + 1);
-  i->second.dialled_back = false;
+  if (auto at = std::ranges::find(x.addresses, msg.address);
+      msg.connected && at != x.addresses.end())
+    std::rotate(x.addresses.begin(), at, at + 1);
+  if (msg.address == x.unconfirmed) {
+    x.unconfirmed_error = msg.reason;
+    if (msg.connected)
+      x.unconfirmed.clear();
+  }
+  x.dialled_back = false;
   return true;
+}
+
+std::string node_peers::address_problem(server_id id) const {
+  auto& x = peers_.at(id);
+  auto seen = last_seen_at_.find(id);
+  if (!x.link.connected || x.unconfirmed_error.empty()
+      || seen == last_seen_at_.end() || seen->second != x.unconfirmed)
+    return {};
+  return fmt::format("{} ({})", x.unconfirmed, x.unconfirmed_error);
 }
 
 std::optional<member_identity> node_peers::remote(server_id id) const {
@@ -203,7 +228,7 @@ std::vector<connection_status> node_peers::describe() const {
     result.push_back({id, x.addresses.front(), x.link.connected, x.link.reason,
                       x.link.tls_problem,
                       x.link.connected ? to_string(x.link.release) : "",
-                      *traffic_of(id)});
+                      *traffic_of(id), address_problem(id)});
   return result;
 }
 

@@ -98,6 +98,9 @@ public:
   /// Returns the state of all connections, for people.
   std::vector<connection_status> describe() const;
 
+  /// See `connection_status::address_problem`.
+  std::string address_problem(server_id id) const;
+
   /// Whether the node is connected and has not reported a cluster yet.
   bool is_unformed(server_id id) const;
 
@@ -113,6 +116,10 @@ private:
     peer_link_changed link{};
     /// The node has said hello, and our attempt to reach it has not ended.
     bool dialled_back = false;
+    /// The new address in the node's hello, until the node has answered there.
+    std::string unconfirmed{};
+    /// Why `unconfirmed` has failed since the last connection ended.
+    std::string unconfirmed_error{};
   };
 
   void add(server_id id, const address_list& addresses, const hello& me);

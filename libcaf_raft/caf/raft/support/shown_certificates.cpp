@@ -16,11 +16,18 @@ shown_certificates::most_urgent(wall_time now) const {
   };
   std::optional<certificate_status> result;
   std::lock_guard guard{mutex_};
-  for (auto& known : all_)
-    if (auto x = known.lock())
-      if (auto found = x->status(now);
-          !result || usable_for(found) < usable_for(*result))
-        result = found;
+  auto is_outdated = false;
+  for (auto& known : all_) {
+    auto x = known.lock();
+    if (!x)
+      continue;
+    auto found = x->status(now);
+    is_outdated = is_outdated || found.is_outdated;
+    if (!result || usable_for(found) < usable_for(*result))
+      result = found;
+  }
+  if (result)
+    result->is_outdated = is_outdated;
   return result;
 }
 

@@ -15,7 +15,8 @@ public:
   /// The certificate counts for as long as it exists. Ignores null.
   void add(const std::shared_ptr<const tls_context>& x);
 
-  /// Returns the one that needs attention first; `nullopt` if there is none.
+  /// Returns the one that needs attention first; `nullopt` if there is none. It counts as
+  /// outdated if any of them is.
   std::optional<certificate_status> most_urgent(wall_time now) const;
 
 private:

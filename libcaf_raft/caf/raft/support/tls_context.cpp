@@ -75,13 +75,25 @@ wall_time time_of(const ASN1_TIME* from) {
   return wall_time{std::chrono::seconds{std::min(timegm(&parts), latest)}};
 }
 
-/// Limits a period to that of another certificate.
-void limit_period(certificate_period& period, const X509* by) {
-  period.from = std::max(period.from, time_of(X509_get0_notBefore(by)));
-  period.until = std::min(period.until, time_of(X509_get0_notAfter(by)));
+/// The periods of a certificate and of those that it depends on.
+using period_list = std::vector<certificate_period>;
+
+certificate_period period_of(const X509* x) {
+  return {time_of(X509_get0_notBefore(x)), time_of(X509_get0_notAfter(x))};
 }
 
-constexpr certificate_period all_times{wall_time{}, wall_time::max()};
+certificate_period overlap_of(const period_list& xs) {
+  certificate_period result{wall_time{}, wall_time::max()};
+  for (auto& x : xs)
+    result = {std::max(result.from, x.from), std::min(result.until, x.until)};
+  return result;
+}
+
+/// Returns the lifetime of the authority that ends first; zero if the certificate does.
+timespan lifetime_of_limiting_authority(const period_list& xs) {
+  auto first = std::ranges::min_element(xs, {}, &certificate_period::until);
+  return first == xs.begin() ? timespan{} : first->until - first->from;
+}
 
 /// Says why a certificate should not replace the present one at this time;
 /// empty if it may.
@@ -137,28 +149,32 @@ void set_authority(SSL_CTX* to, const std::string& text) {
   SSL_CTX_set_num_tickets(to, 0);
 }
 
-/// Checks our certificate as other members do, except for the time.
-/// @returns When it and the certificates that it depends on are valid.
-certificate_period check_as_member(SSL_CTX* context, X509* own) {
+/// Checks our certificate as other members do, except that it may be of another time.
+period_list check_as_member(SSL_CTX* context, X509* own) {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
-  openssl_ptr<X509_STORE_CTX> check{X509_STORE_CTX_new()};
   auto* store = SSL_CTX_get_cert_store(context);
-  require_of_openssl(X509_STORE_CTX_init(check.get(), store, own, chain) == 1,
-                     "cannot check the certificate");
-  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
-  if (X509_verify_cert(check.get()) != 1) {
+  auto code = X509_V_OK;
+  // Only with the time does OpenSSL prefer a renewed authority to its expired predecessor.
+  for (unsigned long flags : {0, X509_V_FLAG_NO_CHECK_TIME}) {
+    openssl_ptr<X509_STORE_CTX> check{X509_STORE_CTX_new()};
+    require_of_openssl(X509_STORE_CTX_init(check.get(), store, own, chain) == 1,
+                       "cannot check the certificate");
+    X509_STORE_CTX_set_flags(check.get(), flags);
+    if (X509_verify_cert(check.get()) == 1) {
+      auto* path = X509_STORE_CTX_get0_chain(check.get());
+      period_list result;
+      result.reserve(static_cast<size_t>(sk_X509_num(path)));
+      for (int i = 0; i < sk_X509_num(path); ++i)
+        result.push_back(period_of(sk_X509_value(path, i)));
+      return result;
+    }
     ERR_clear_error();
-    auto code = X509_STORE_CTX_get_error(check.get());
-    throw std::runtime_error{
-      fmt::format("other members would not trust this certificate: {}",
-                  X509_verify_cert_error_string(code))};
+    code = X509_STORE_CTX_get_error(check.get());
   }
-  auto result = all_times;
-  auto* path = X509_STORE_CTX_get0_chain(check.get());
-  for (int i = 0; i < sk_X509_num(path); ++i)
-    limit_period(result, sk_X509_value(path, i));
-  return result;
+  throw std::runtime_error{
+    fmt::format("other members would not trust this certificate: {}",
+                X509_verify_cert_error_string(code))};
 }
 
 /// Makes a connection in memory, whatever the time. Only that shows all that
@@ -203,13 +219,14 @@ tls_context::tls_context(tls_purpose purpose, const tls_files& files)
   // nop
 }
 
-tls_context::loaded tls_context::load(const tls_texts& texts) const {
+std::pair<tls_context::loaded, period_list>
+tls_context::load(const tls_texts& texts) const {
   // Errors that the application has left would be reported as ours.
   ERR_clear_error();
   auto is_client = purpose_ == tls_purpose::to_servers;
   if (is_client && texts.authority.empty())
     throw std::runtime_error{"a client needs the authority of its servers"};
-  loaded result{new_context(), all_times, {}};
+  loaded result{new_context(), {}, {}};
   auto* context = result.context.get();
   certificate_list own;
   if (!is_client || !texts.certificate.empty()) {
@@ -226,16 +243,18 @@ tls_context::loaded tls_context::load(const tls_texts& texts) const {
   }
   if (!texts.authority.empty())
     set_authority(context, texts.authority);
+  period_list periods;
   for (auto& x : own)
-    limit_period(result.period, x.get());
+    periods.push_back(period_of(x.get()));
   if (purpose_ == tls_purpose::members) {
-    result.period = check_as_member(context, own.front().get());
+    periods = check_as_member(context, own.front().get());
     if (result.names.is_for_servers && result.names.is_for_clients)
       try_handshake(context, context);
   }
   if (!texts.revoked.empty())
     refuse_revoked(context, texts.revoked, current().get()).value();
-  return result;
+  result.period = overlap_of(periods);
+  return {std::move(result), std::move(periods)};
 }
 
 result_of<std::shared_ptr<tls_context>>
@@ -270,8 +289,12 @@ tls_context::loaded tls_context::present() const {
 }
 
 certificate_status tls_context::status(wall_time now) const {
-  auto [from, until] = present().period;
-  return {until, until - now, until - from};
+  std::lock_guard guard{mutex_};
+  auto [from, until] = present_.period;
+  // More time left than its lifetime means that it is not valid yet.
+  auto is_limited = now >= from && authority_lasts_ > timespan{};
+  return {until, until - now, is_limited ? authority_lasts_ : until - from,
+          is_limited, is_outdated_};
 }
 
 void tls_context::check_next(certificate_check problem_of) {
@@ -279,16 +302,18 @@ void tls_context::check_next(certificate_check problem_of) {
 }
 
 result_of<done> tls_context::replace(const tls_texts& texts) {
-  auto next = or_unusable([&] { return load(texts); });
-  if (!next)
-    return next.error();
-  auto problem = time_problem(present().period, next->period);
+  auto found = or_unusable([&] { return load(texts); });
+  if (!found)
+    return found.error();
+  auto& [next, periods] = *found;
+  auto problem = time_problem(present().period, next.period);
   if (problem.empty() && problem_of_)
-    problem = problem_of_(texts, next->names);
+    problem = problem_of_(texts, next.names);
   if (!problem.empty())
     return cannot_use(std::move(problem));
   std::lock_guard guard{mutex_};
-  std::swap(present_, *next);
+  std::swap(present_, next);
+  authority_lasts_ = lifetime_of_limiting_authority(periods);
   return done{};
 }
 
@@ -338,6 +363,12 @@ void tls_context::warn(const logger& say, wall_time now) {
                           "clock of this machine says {}: new connections are "
                           "refused. Check this clock and that of the issuer",
                           date_text(present().period.from), date_text(now)));
+  else if (x.ends_with_authority)
+    say.say(x.left > timespan{} ? log_level::warning : log_level::error,
+            fmt::format("the authority of the certificate ends at {}, and the "
+                        "clock of this machine says {}. From its end on, new "
+                        "connections are refused. Replace the authority",
+                        date_text(x.expires), date_text(now)));
   else if (x.left <= timespan{})
     say.error(fmt::format("the certificate has expired at {}, and the clock "
                           "of this machine says {}: new connections are "

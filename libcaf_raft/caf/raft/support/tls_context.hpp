@@ -18,6 +18,8 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace caf::raft {
 
@@ -105,12 +107,6 @@ public:
   ///          If the files cannot be used, the former certificate stays.
   result_of<bool> refresh();
 
-  /// Returns whether the former content is still in use because `refresh` has refused a
-  /// change on disk. Any thread may call this.
-  bool is_outdated() const {
-    return is_outdated_;
-  }
-
   /// Calls `refresh`, and says when the certificate has changed and when it
   /// expires. Call it once in each `file_check_interval`, always from the same
   /// thread.
@@ -124,7 +120,9 @@ private:
   tls_context(tls_purpose purpose, const tls_files& files);
 
   /// @throws std::runtime_error with the reason if the texts cannot be used.
-  loaded load(const tls_texts& texts) const;
+  /// @returns It, and the periods of the certificates that it depends on, its own first.
+  std::pair<loaded, std::vector<certificate_period>>
+  load(const tls_texts& texts) const;
 
   void warn(const logger& say, wall_time now);
 
@@ -133,6 +131,8 @@ private:
   std::atomic<bool> is_outdated_ = false;
   mutable std::mutex mutex_;
   loaded present_;
+  /// The lifetime of the authority that ends before the certificate; zero if none does.
+  timespan authority_lasts_{};
 
   // Only for `refresh` and `watch`:
 
