@@ -104,6 +104,11 @@ raft::tls_texts read_authority(const std::string& name) {
     ERR_clear_error();
     throw std::runtime_error{"the key is not that of the authority"};
   }
+  if (X509_cmp_current_time(X509_get0_notAfter(chain.front().get())) < 0)
+    throw std::runtime_error{
+      fmt::format("{0}.crt has expired. To begin with another authority, move "
+                  "it and {0}.key away",
+                  name)};
   return {certificate, *secret};
 }
 
@@ -112,6 +117,11 @@ raft::tls_texts open_authority(const std::string& directory) {
   auto name = directory + "/ca";
   if (std::filesystem::exists(name + ".crt"))
     return read_authority(name);
+  if (std::filesystem::exists(name + ".key"))
+    throw std::runtime_error{
+      fmt::format("{0}.crt is missing. Bring it back, or move {0}.key away to "
+                  "begin with another authority",
+                  name)};
   auto made = raft::make_authority(
     raft::key_algorithm::p256, period_of(std::chrono::hours(24 * max_days)));
   write_pair(name, made);

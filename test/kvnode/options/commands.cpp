@@ -50,6 +50,16 @@ bool is_secret(const std::string& file, mode_t hidden_from = 0077) {
 
 } // namespace
 
+TEST_CASE("certs does not overwrite the key of an authority") {
+  home_directory home;
+  std::vector<std::string> args{"certs", "--dir", home.path};
+  run(args);
+  auto key = caf::raft::read_file(home.path + "/ca.key").value();
+  std::filesystem::remove(home.path + "/ca.crt");
+  CHECK_THROWS(run(args));
+  CHECK(caf::raft::read_file(home.path + "/ca.key").value() == key);
+}
+
 TEST_CASE("certs makes certificates that members accept, and renews them") {
   home_directory home;
   std::vector<std::string> args{

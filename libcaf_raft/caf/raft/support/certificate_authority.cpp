@@ -61,12 +61,10 @@ bool extend(X509* certificate, X509* issuer, int kind,
          && X509_add_ext(certificate, extension.get(), -1) == 1;
 }
 
-void sign(X509* certificate, X509* issuer, EVP_PKEY* key) {
+bool sign(X509* certificate, X509* issuer, EVP_PKEY* key) {
   auto* digest = EVP_PKEY_is_a(key, "ED25519") == 1 ? nullptr : EVP_sha256();
-  auto ok = X509_set_issuer_name(certificate, X509_get_subject_name(issuer))
-              == 1
-            && X509_sign(certificate, key, digest) > 0;
-  CAF_RAFT_ASSERT(ok);
+  return X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1
+         && X509_sign(certificate, key, digest) > 0;
 }
 
 /// Returns the value of `subjectAltName`.
@@ -86,9 +84,9 @@ tls_texts authority_with(const openssl_ptr<EVP_PKEY>& key,
   auto* own = made.get();
   auto ok = extend(own, own, NID_basic_constraints, "critical,CA:TRUE")
             && extend(own, own, NID_key_usage, "critical,keyCertSign,cRLSign")
-            && extend(own, own, NID_subject_key_identifier, "hash");
+            && extend(own, own, NID_subject_key_identifier, "hash")
+            && sign(own, own, key.get());
   CAF_RAFT_ASSERT(ok);
-  sign(own, own, key.get());
   return {pem_of(own), pem_of(key.get())};
 }
 
@@ -108,13 +106,14 @@ result_of<tls_texts> issue_by(const tls_texts& by,
                       is_for_servers ? "serverAuth,clientAuth" : "clientAuth")
             && extend(own, issuer, NID_subject_key_identifier, "hash")
             && extend(own, issuer, NID_authority_key_identifier,
-                      "keyid:always");
-  CAF_RAFT_ASSERT(ok);
+                      "keyid,issuer");
   if (!names.empty() && !extend(own, issuer, NID_subject_alt_name, names)) {
     ERR_clear_error();
     return cannot_use(fmt::format("'{}' cannot be in a certificate", names));
   }
-  sign(own, issuer, signer.get());
+  if (!ok || !sign(own, issuer, signer.get()))
+    return cannot_use("this authority cannot issue certificates: "
+                      + openssl_error());
   return tls_texts{pem_of(own), pem_of(key.get()), pem_of(issuer)};
 }
 

@@ -36,7 +36,7 @@ tls_texts make_authority(key_algorithm keys, const certificate_period& period);
 
 /// Returns a new certificate and its key, with that of `by` as `authority`.
 /// @param by An authority: a certificate and its key.
-/// @returns `invalid_argument` if a host is not valid.
+/// @returns `invalid_argument` if a host is not valid, or the authority cannot sign.
 result_of<tls_texts> issue_certificate(const tls_texts& by,
                                        const certificate_request& wanted);
 
