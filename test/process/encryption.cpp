@@ -192,6 +192,11 @@ TEST_CASE("tokens decide what clients may do, and follow their file") {
 
 TEST_CASE("kvctl uses https and a token") {
   cluster servers{{.members = 1, .secured = true}};
+  SUBCASE("with TLS 1.3") {
+  }
+  SUBCASE("with TLS 1.2") {
+    servers.give_arguments(1, {"--tls-max-version", "1.2"});
+  }
   servers.start(1);
   servers.await_leader();
   auto made = kvnode::make_token(

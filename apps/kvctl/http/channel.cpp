@@ -172,7 +172,9 @@ std::variant<tls_context, std::string> open_tls(const tls_files& files) {
   if (!result)
     return "cannot use TLS: " + last_tls_error();
   auto* context = result.get();
-  SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+  // For members with --tls-max-version 1.2.
+  SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20");
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   // As for members, an authority need not be a root.
@@ -192,7 +194,8 @@ std::variant<tls_context, std::string> open_tls(const tls_files& files) {
   if (SSL_CTX_use_certificate_chain_file(context, files.certificate.c_str())
       != 1)
     return "cannot use " + files.certificate + ": " + last_tls_error();
-  if (SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) != 1)
+  if (SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) != 1
+      || SSL_CTX_check_private_key(context) != 1)
     return "cannot use the key in " + key + ": " + last_tls_error();
   return result;
 }
