@@ -116,6 +116,7 @@ struct pod_set {
   std::string domain;
   uint64_t replicas = 0;
   bool may_be_down = false;
+  bool may_be_refused = false;
 
   std::string host_of(uint64_t pod) const {
     return fmt::format("{}-{}.{}", name, pod, domain);
@@ -135,7 +136,10 @@ command_result shrink(const pod_set& set, const options& opts,
     auto members = read_members(opts, env);
     if (members.end.code != outcome::done) {
       // The upgrade may be the one that repairs the cluster.
-      if (set.may_be_down && !members.has_leader
+      auto is_down = set.may_be_down && !members.has_leader;
+      auto is_refused = set.may_be_refused
+                        && members.end.code == outcome::invalid;
+      if ((is_down || is_refused)
           && !env.has_address(set.host_of(set.replicas))) {
         env.warn("no pod has to go, and the members are not checked: "
                  + members.end.problem);
@@ -415,7 +419,8 @@ action prepare_pod_start(const arguments& args) {
 
 action prepare_pod_shrink(const arguments& args) {
   pod_set set{args.text("NAME"), args.text("--domain"),
-              number_in(args, "--replicas"), args.is_set("--may-be-down")};
+              number_in(args, "--replicas"), args.is_set("--may-be-down"),
+              args.is_set("--may-be-refused")};
   return with_login(args, std::bind_front(&shrink, set));
 }
 
@@ -458,6 +463,8 @@ command_list pod_commands() {
        required_option("--replicas", "N", "How many pods stay"),
        flag("--may-be-down",
             "Succeed if the members cannot be read and pod N does not exist"),
+       flag("--may-be-refused",
+            "The same, but only if the cluster asks for a token or a login"),
        login},
     .prepare = &prepare_pod_shrink,
     .subject = subject_t::nodes};

@@ -198,6 +198,14 @@ TEST_CASE_FIXTURE(release,
   CHECK(shrink({"--may-be-down"}) == outcome::not_done);
 }
 
+TEST_CASE_FIXTURE(release, "a login is needed only if a pod has to go") {
+  has_users = true;
+  CHECK(shrink() == outcome::invalid);
+  CHECK(shrink({"--may-be-refused"}) == outcome::done);
+  hosts = {"e2e-3.e2e-peers"};
+  CHECK(shrink({"--may-be-refused"}) == outcome::invalid);
+}
+
 TEST_CASE_FIXTURE(release, "a user can resize a cluster") {
   write("login/username", "root");
   write("login/password", "secret\n");

@@ -16,7 +16,9 @@
 {{- fail (printf "options.%s is set by the chart" $name) }}
 {{- end }}
 {{- range $name, $value := dict "options.cluster-id" (get .Values.options "cluster-id") "image.tag" .Values.image.tag }}
-{{- if and (kindIs "float64" $value) (contains "e" (toString $value)) }}
+{{- /* Options are written with toJson, which keeps the digits of a number below 2^53. */}}
+{{- $isExact := and (ne $name "image.tag") (regexMatch "^[1-8][0-9]{15}$" (toJson $value)) }}
+{{- if and (kindIs "float64" $value) (contains "e" (toString $value)) (not $isExact) }}
 {{- fail (printf "put %s in quotes; YAML reads it as a number" $name) }}
 {{- end }}
 {{- end }}

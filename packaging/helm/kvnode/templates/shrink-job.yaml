@@ -32,6 +32,8 @@ spec:
             - --replicas={{ .Values.replicas }}
             {{- if eq $job "shrink" }}
             - --may-be-down
+            {{- else if not (or .Values.tokens.secretName .Values.users.secretName) }}
+            - --may-be-refused
             {{- end }}
             {{- include "kvnode.login" . | indent 12 }}
           env:
