@@ -167,8 +167,9 @@ function paragraphsOf(scope, prefix) {
     const space = /^namespace ([\w:]+) \{/.exec(code)?.[1];
     if (space) {
       if (!/\b(detail|compat|std)\b/.test(space))
-        result.push(...paragraphsOf(partsOf(code).body, `${prefix}${space}::`));
-    } else if (prefix.startsWith('caf::raft::')) {
+        result.push(...paragraphsOf(partsOf(code).body,
+                                    `${prefix}${space.replace('::by_name', '')}::`));
+    } else if (prefix.startsWith('caf::raft::') && !code.startsWith('using namespace')) {
       const shown = interfaceOf(code);
       const name = prefix.replace('caf::raft::', '') + nameOf(shown);
       if (name !== previous)

@@ -177,6 +177,8 @@ struct lenient {
   bytes content;
 };
 
+struct only_read {};
+
 } // namespace
 
 template <size_t Size>
@@ -191,6 +193,19 @@ struct caf::raft::codec<lenient<Size>> {
     return true;
   }
 };
+
+template <>
+struct caf::raft::codec<only_read> {
+  static bool decode(bytes_view from, only_read&) {
+    return from.size() == 1;
+  }
+};
+
+TEST_CASE("the codec of an older type needs no encoder") {
+  auto fits = caf::raft::detail::fits_into<only_read, lenient<2>>;
+  CHECK(fits(bytes(1)));
+  CHECK(!fits(bytes(2)));
+}
 
 TEST_CASE("a new field is noticed in a type with its own codec") {
   auto fits = caf::raft::detail::fits_into<lenient<1>, lenient<2>>;

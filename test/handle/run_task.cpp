@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include <functional>
 #include <future>
 #include <stdexcept>
 
@@ -51,7 +52,16 @@ task<> quit_early(caf::scheduled_actor* self) {
   co_await in_actor::sleep_for(self, 24h);
 }
 
+int run(caf::actor_system&,
+        const std::function<task<>(caf::scheduled_actor*)>&) {
+  return 7;
+}
+
 } // namespace
+
+TEST_CASE_FIXTURE(real_system, "run does not replace an application's own") {
+  CHECK(run(sys, quit_early) == 7);
+}
 
 TEST_CASE_FIXTURE(real_system, "run returns the value of its task") {
   auto by = sys.spawn([]() -> doubler::behavior_type {

@@ -121,8 +121,8 @@ raft::result_of<raft::done> prepare_values(const options& opts,
         fmt::format(
           "the disk of {} has {} free, but moving the values out of "
           "its snapshot and log needs {}. Nothing was changed. Free "
-          "some space, or enlarge the disk. If the log mostly replaces keys, a "
-          "snapshot by the former release just before the update helps, too",
+          "some space, or enlarge the disk. If this is an update and the log "
+          "mostly replaces keys, a snapshot by the former release helps, too",
           data_dir, size_for_people(disk.free), size_for_people(needed))};
   if (disk.snapshots > 0 && !has_values_folder(data_dir))
     opts.node.log_lines(

@@ -106,7 +106,8 @@ run_to_end(event_based_actor* self, Begin* begin, task_result<T>* to) {
 
 } // namespace caf::raft::detail
 
-namespace caf::raft::in_actor {
+// Hidden from argument-dependent lookup, which would prefer it to an application's own `run`.
+namespace caf::raft::in_actor::by_name {
 
 /// Runs the task `fun(self, xs...)` in a new actor, and blocks until it has ended: for
 /// `main` and threads of your own. Other tasks that still wait in that actor are destroyed.
@@ -132,4 +133,8 @@ auto run(actor_system& sys, F fun, Ts&&... xs) {
     return std::move(result.value).value();
 }
 
+} // namespace caf::raft::in_actor::by_name
+
+namespace caf::raft::in_actor {
+using namespace by_name;
 } // namespace caf::raft::in_actor

@@ -75,6 +75,13 @@ template <class Old, class New>
 bool fits_into([[maybe_unused]] bytes_view encoded) {
   if constexpr (std::is_same_v<Old, New> || notice_type<New>) {
     return true;
+  } else if constexpr (!requires(const Old& x, const New& y) {
+                         codec<Old>::encode(x);
+                         codec<New>::encode(y);
+                       }) {
+    // An old format may have a decoder only.
+    Old applied{};
+    return codec<Old>::decode(encoded, applied);
   } else if constexpr (!uses_fields<codec<Old>> || !uses_fields<codec<New>>) {
     New sent{};
     Old applied{};

@@ -67,8 +67,10 @@ std::string with_gateway(const flag_set& flags, const std::string& x) {
 std::string metrics_urls(const flag_set& flags, const std::string& x) {
   auto all = items_of(x);
   if (flags.get("enable-grpc-gateway") == "false")
-    std::ranges::move(items_of(flags.get("listen-client-http-urls")),
-                      std::back_inserter(all));
+    for (auto& url : items_of(flags.get("listen-client-http-urls")))
+      if (std::ranges::count(items_of(flags.get("listen-client-urls")), url)
+          == 0)
+        all.push_back(url);
   return fmt::format("{}", fmt::join(all, ","));
 }
 

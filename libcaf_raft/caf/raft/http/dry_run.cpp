@@ -7,7 +7,7 @@ namespace caf::raft::admin {
 bool asks_for_dry_run(const query_string& query) {
   for (auto& [name, value] : query.parameters())
     for (const auto* x : {"dry_run", "dry-run", "dryrun"})
-      if (boost::iequals(name, x) && value != "false")
+      if (boost::iequals(name, x) && value != "false" && value != "0")
         return true;
   return false;
 }

@@ -20,6 +20,7 @@ TEST_CASE("requests to /members are parsed as membership changes") {
     {"POST /leadership?dry_run", "400"},
     {"DELETE /kv/a?dry_run", "400"},
     {"DELETE /members/3?dry_run=maybe", "400"},
+    {"DELETE /members/3?dry-run=0", "remove 3"},
     {R"(DELETE /members/3 If-Match: W/"7")", "remove 3 if 7"},
     {R"(DELETE /members/3 If-Match: "5", "7", "6")", "remove 3 if 7"},
     {R"(DELETE /members/3 If-Match: "x")", "remove 3 if 18446744073709551615"},
