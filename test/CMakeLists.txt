@@ -297,7 +297,9 @@ if(TARGET raft-scenario)
   set_tests_properties(raft-scenario/same_trace PROPERTIES LABELS unit
                                                            TIMEOUT 300)
   add_test(NAME raft-scenario/nothing COMMAND raft-scenario --html run.html)
-  set_tests_properties(raft-scenario/nothing
+  add_test(NAME raft-scenario/full_disk
+           COMMAND raft-scenario --seed 1 --seconds 1 --html /dev/full)
+  set_tests_properties(raft-scenario/nothing raft-scenario/full_disk
                        PROPERTIES LABELS unit TIMEOUT 60 WILL_FAIL ON)
   add_test(NAME raft-scenario/file
            COMMAND raft-scenario --check

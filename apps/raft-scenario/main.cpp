@@ -39,11 +39,11 @@ int run_file(const options& opts) {
   auto actual = run_scenario(expected, page.handler());
   if (!opts.check) {
     std::cout << actual;
-    return 0;
+    return page.finish() ? 0 : 1;
   }
   auto difference = first_difference(expected, actual);
   std::cout << difference;
-  return difference.empty() ? 0 : 1;
+  return page.finish() && difference.empty() ? 0 : 1;
 }
 
 /// The reduced plan and the command that runs it.
@@ -84,7 +84,7 @@ int run_seed(const options& opts) {
     "{} faults, {} messages, {} operations, {} of them done; trace {:016x}\n",
     report.faults, report.messages, report.operations, report.done,
     report.trace_hash);
-  return 0;
+  return page.finish() ? 0 : 1;
 }
 
 int shrink_seed(const options& opts) {

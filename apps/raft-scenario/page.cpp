@@ -23,11 +23,14 @@ run_page::run_page(std::string path, timeline::axis_t axis,
 }
 
 run_page::~run_page() {
-  current = nullptr;
-  if (path_.empty())
-    return;
+  finish();
+}
+
+bool run_page::finish() {
+  if (std::exchange(current, nullptr) == nullptr)
+    return true;
   std::signal(SIGABRT, SIG_DFL);
-  write();
+  return write();
 }
 
 event_handler run_page::handler(event_handler next) {
@@ -51,10 +54,11 @@ void run_page::on_abort(int) {
   current->write();
 }
 
-void run_page::write() const {
+bool run_page::write() const {
   std::ofstream out{path_, std::ios::binary};
   write_page(out, builder_.finish(), heading_);
   out.flush();
   if (!out)
     std::cerr << "cannot write " << path_ << '\n';
+  return out.good();
 }

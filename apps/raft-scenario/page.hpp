@@ -16,8 +16,11 @@ public:
 
   run_page& operator=(const run_page&) = delete;
 
-  /// Writes the page.
+  /// Writes the page, unless `finish` has.
   ~run_page();
+
+  /// Writes the page. Returns false, and says so, if that fails.
+  bool finish();
 
   /// Returns a handler that collects events and forwards them to `next`.
   caf::raft::testing::event_handler
@@ -26,7 +29,7 @@ public:
 private:
   static void on_abort(int);
 
-  void write() const;
+  bool write() const;
 
   static inline run_page* current = nullptr;
 
