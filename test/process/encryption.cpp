@@ -2,6 +2,7 @@
 
 #include "process/support/testing.hpp"
 
+#include "caf/raft/support/certificate_authority.hpp"
 #include "caf/raft/support/tls_context.hpp"
 #include "kvnode/commands/commands.hpp"
 
@@ -160,6 +161,36 @@ TEST_CASE("a member that its certificate does not name does not start") {
     != std::string::npos);
 }
 
+TEST_CASE("a member that joins does not change to another one's certificate") {
+  cluster servers{{.members = 2, .secured = true}};
+  auto own = servers.certificates() + "/member-2";
+  auto peer = "https://127.0.0.1:" + std::to_string(servers.raft_port(2));
+  auto url = "http://127.0.0.1:" + std::to_string(servers.http_port(2));
+  auto kvnode = servers.command_of(2);
+  kvnode.args
+    = {KVNODE_PATH,
+       "etcd",
+       "--name=new",
+       "--initial-cluster-state=existing",
+       "--initial-cluster=new=" + peer,
+       "--initial-advertise-peer-urls=" + peer,
+       "--listen-peer-urls=" + peer,
+       "--listen-client-urls=" + url,
+       "--advertise-client-urls=" + url,
+       "--peer-cert-file=" + own + ".crt",
+       "--peer-key-file=" + own + ".key",
+       "--peer-trusted-ca-file=" + servers.certificates() + "/ca.crt"};
+  process child{kvnode};
+  auto says = [&](const std::string& text) {
+    return servers.log_of(2).find(text) != std::string::npos;
+  };
+  await("the start", [&] { return says("serves HTTP"); });
+  for (const auto* x : {".crt", ".key"})
+    std::ofstream{own + x} << contents_of(servers.certificates() + "/member-1"
+                                          + x);
+  await("the refusal", [&] { return says("member 1, not for member 2"); });
+}
+
 TEST_CASE("tokens decide what clients may do, and follow their file") {
   cluster servers{{.members = 1, .secured = true}};
   servers.start(1);
@@ -225,6 +256,23 @@ TEST_CASE("kvctl uses https and a token") {
   CHECK(run("http://", made, own) == 2);
   CHECK(run("https://", made, "/no/file") == 2);
   CHECK(servers.client(1).get("/kv/a").body == "b");
+}
+
+TEST_CASE("kvctl refuses a key of another kind than its certificate") {
+  using caf::raft::key_algorithm;
+  temporary_directory home;
+  std::ofstream{home.path() + "/a.crt"}
+    << make_authority(key_algorithm::p256, {}).certificate;
+  std::ofstream{home.path() + "/a.key"}
+    << make_authority(key_algorithm::ed25519, {}).key;
+  process kvctl{{.args = {KVCTL_PATH, "get", "a", "--tls-cert=a.crt",
+                          "--tls-key=a.key", "--endpoints=https://127.0.0.1:1"},
+                 .environment = {},
+                 .directory = home.path(),
+                 .log = home.path() + "/log"}};
+  REQUIRE(kvctl.wait(seconds(30)));
+  CHECK(contents_of(home.path() + "/log").find("cannot use the key in a.key")
+        != std::string::npos);
 }
 
 TEST_CASE("a lone member warns of a certificate that peers would refuse") {

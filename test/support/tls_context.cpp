@@ -208,6 +208,20 @@ TEST_CASE("a certificate is valid as long as its authority is") {
   CHECK(context->present().period == years(2020, 2021));
 }
 
+TEST_CASE("a renewed authority counts, even behind its expired predecessor") {
+  auto root = make_authority(key_algorithm::p256, years(2020, 2100));
+  auto own = issue_certificate(root,
+                               {"test", {}, server_id{1}, years(2020, 2050)})
+               .value();
+  auto copy = certificates_in(root.certificate, "authority").value();
+  auto* expired = copy.front().get();
+  ASN1_TIME_set_string(X509_getm_notAfter(expired), "210101000000Z");
+  REQUIRE(X509_sign(expired, key_in(root.key).value().get(), EVP_sha256()) > 0);
+  own.authority = pem_of(expired) + root.certificate;
+  auto context = tls_context::make(own, tls_purpose::members).value();
+  CHECK(context->present().period == years(2020, 2050));
+}
+
 TEST_CASE("a renewal does not hide that the authority ends") {
   test_authority authority;
   auto now = year(2100) - std::chrono::days(20);
