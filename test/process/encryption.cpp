@@ -223,13 +223,14 @@ TEST_CASE("tokens decide what clients may do, and follow their file") {
 
 TEST_CASE("kvctl uses https and a token") {
   cluster servers{{.members = 1, .secured = true}};
+  auto is_newest = true;
   SUBCASE("with TLS 1.3") {
   }
   SUBCASE("with TLS 1.2") {
+    is_newest = false;
     servers.give_arguments(1, {"--tls-max-version", "1.2"});
   }
   servers.start(1);
-  servers.await_leader();
   auto made = kvnode::make_token(
     {"kvctl", "--role", "write", "--add", servers.certificates() + "/tokens"});
   auto run = [&](const std::string& scheme, const std::string& token,
@@ -255,7 +256,9 @@ TEST_CASE("kvctl uses https and a token") {
   CHECK(run("https://", "kvnode_0", own) == 2);
   CHECK(run("http://", made, own) == 2);
   CHECK(run("https://", made, "/no/file") == 2);
-  CHECK(servers.client(1).get("/kv/a").body == "b");
+  // The client of the tests has only TLS 1.3.
+  if (is_newest)
+    CHECK(servers.client(1).get("/kv/a").body == "b");
 }
 
 TEST_CASE("kvctl refuses a key of another kind than its certificate") {

@@ -215,7 +215,8 @@ TEST_CASE("members say so while another one announces a wrong address") {
   servers.kill(3);
   auto kvnode = servers.command_of(3);
   auto nowhere = address_of(servers, 4);
-  kvnode.args[4] = servers.list(2) + "," + nowhere;
+  kvnode.args[4] = address_of(servers, 1) + "," + address_of(servers, 2) + ","
+                   + nowhere;
   kvnode.args.insert(kvnode.args.end(), {"--listen", address_of(servers, 3)});
   for (auto restarts = 0; restarts < 2; ++restarts) {
     process child{kvnode};
