@@ -218,20 +218,25 @@ TEST_CASE("members say so while another one announces a wrong address") {
   kvnode.args[4] = address_of(servers, 1) + "," + address_of(servers, 2) + ","
                    + nowhere;
   kvnode.args.insert(kvnode.args.end(), {"--listen", address_of(servers, 3)});
-  for (auto restarts = 0; restarts < 2; ++restarts) {
+  auto start_wrongly = [&] {
     process child{kvnode};
     await("a finding", warns);
     await("a line in the log", [&] {
       return servers.log_of(1).find("announces, " + nowhere)
              != std::string::npos;
     });
-  }
+  };
+  start_wrongly();
+  start_wrongly();
   // The advice helps.
   servers.start(3);
   await("the right address", [&] {
     auto members = insist(servers, 1, {"GET", "/members", ""}).body;
     return members.find(nowhere) == std::string::npos && !warns();
   });
+  // Now the others know that address already.
+  servers.kill(3);
+  start_wrongly();
 }
 
 TEST_CASE(

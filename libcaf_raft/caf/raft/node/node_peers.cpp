@@ -48,7 +48,7 @@ bool node_peers::keep(const address_book& members,
     add(id, with_last_seen(id, addresses), me);
     changed = true;
   }
-  std::erase_if(last_seen_at_, [this](auto& x) { return !has(x.first); });
+  std::erase_if(announced_, [this](auto& x) { return !has(x.first); });
   std::erase_if(traffic_, [this](auto& x) { return !has(x.first); });
   return changed;
 }
@@ -70,29 +70,35 @@ bool node_peers::meet(const hello& sender, const hello& me) {
   }
   add(sender.id, addresses, me);
   peers_.at(sender.id).dialled_back = true;
-  peers_.at(sender.id).unconfirmed = sender.address;
-  if (sender.cluster)
-    last_seen_at_[sender.id] = sender.address;
+  if (sender.cluster) {
+    auto& x = announced_[sender.id];
+    x.address = sender.address;
+    x.trial = announcement::trial_t::begun;
+  }
   return true;
 }
 
 /// Whether our peer looks for the node at the wrong address: it does not know
 /// the reported one, or is connected to the node's previous address or to a
-/// node without a cluster that has the same id. An address that has never worked
-/// is tried first again, too.
+/// node without a cluster that has the same id. An address whose trial is due
+/// counts, too, unless it is dialled first anyway.
 bool node_peers::is_elsewhere(const peer& known, const hello& sender,
                               const hello& me) {
   if (sender.address == me.address)
     return false;
   auto moved = false;
   if (sender.cluster) {
-    auto [i, is_first] = last_seen_at_.try_emplace(sender.id, sender.address);
-    moved = std::exchange(i->second, sender.address) != sender.address;
+    auto& x = announced_.try_emplace(sender.id, announcement{sender.address})
+                .first->second;
+    moved = x.address != sender.address;
+    if (moved)
+      x = {sender.address, announcement::trial_t::due};
+    if (x.trial == announcement::trial_t::due) {
+      x.trial = announcement::trial_t::begun;
+      if (known.addresses.front() != x.address)
+        return true;
+    }
   }
-  auto has_failed = known.link.connected && !known.unconfirmed_error.empty();
-  if (sender.address == known.unconfirmed && !has_failed
-      && known.addresses.front() != sender.address)
-    return true;
   if (!known.link.connected)
     return !lists(known.addresses, sender.address);
   return moved
@@ -102,9 +108,9 @@ bool node_peers::is_elsewhere(const peer& known, const hello& sender,
 
 address_list node_peers::with_last_seen(server_id id,
                                         address_list addresses) const {
-  auto i = last_seen_at_.find(id);
-  if (i != last_seen_at_.end() && !lists(addresses, i->second))
-    addresses.insert(addresses.begin(), i->second);
+  auto i = announced_.find(id);
+  if (i != announced_.end() && !lists(addresses, i->second.address))
+    addresses.insert(addresses.begin(), i->second.address);
   return addresses;
 }
 
@@ -166,35 +172,42 @@ void node_peers::add(server_id id, const address_list& addresses,
 
 // -- links --------------------------------------------------------------------
 
+void node_peers::announcement::follow(const peer_link_changed& msg,
+                                      bool was_connected) {
+  if (trial == trial_t::none)
+    return;
+  if (msg.address != address) {
+    // The member may come back with another network.
+    if (was_connected)
+      trial = trial_t::due;
+  } else if (msg.connected) {
+    *this = {address};
+  } else {
+    error = msg.reason;
+  }
+}
+
 bool node_peers::on(const peer_link_changed& msg) {
   auto i = peers_.find(msg.id);
   if (i == peers_.end() || i->second.handle != msg.peer)
     return false;
   auto& x = i->second;
-  // The node may come back with another network.
-  if (x.link.connected)
-    x.unconfirmed_error.clear();
+  if (auto at = announced_.find(msg.id); at != announced_.end())
+    at->second.follow(msg, x.link.connected);
   x.link = msg;
   // Try the address that worked first next time.
   if (auto at = std::ranges::find(x.addresses, msg.address);
       msg.connected && at != x.addresses.end())
     std::rotate(x.addresses.begin(), at, at + 1);
-  if (msg.address == x.unconfirmed) {
-    x.unconfirmed_error = msg.reason;
-    if (msg.connected)
-      x.unconfirmed.clear();
-  }
   x.dialled_back = false;
   return true;
 }
 
 std::string node_peers::address_problem(server_id id) const {
-  auto& x = peers_.at(id);
-  auto seen = last_seen_at_.find(id);
-  if (!x.link.connected || x.unconfirmed_error.empty()
-      || seen == last_seen_at_.end() || seen->second != x.unconfirmed)
+  auto i = announced_.find(id);
+  if (!remote(id) || i == announced_.end() || i->second.error.empty())
     return {};
-  return fmt::format("{} ({})", x.unconfirmed, x.unconfirmed_error);
+  return fmt::format("{} ({})", i->second.address, i->second.error);
 }
 
 std::optional<member_identity> node_peers::remote(server_id id) const {

@@ -116,10 +116,24 @@ private:
     peer_link_changed link{};
     /// The node has said hello, and our attempt to reach it has not ended.
     bool dialled_back = false;
-    /// The new address in the node's hello, until the node has answered there.
-    std::string unconfirmed{};
-    /// Why `unconfirmed` has failed since the last connection ended.
-    std::string unconfirmed_error{};
+  };
+
+  /// The address in a member's last hello. It outlasts the replacement of a peer.
+  struct announcement {
+    enum class trial_t {
+      /// The member has answered there, or was never seen elsewhere.
+      none,
+      /// The address is dialled first after the member's next hello.
+      due,
+      begun,
+    };
+
+    void follow(const peer_link_changed& msg, bool was_connected);
+
+    std::string address;
+    trial_t trial = trial_t::none;
+    /// Why the trial has failed.
+    std::string error{};
   };
 
   void add(server_id id, const address_list& addresses, const hello& me);
@@ -133,8 +147,8 @@ private:
   std::map<server_id, peer> peers_;
   std::map<server_id, std::shared_ptr<peer_traffic>> traffic_;
   std::vector<send_frame> types_;
-  /// The address that each member of a cluster reported last.
-  std::map<server_id, std::string> last_seen_at_;
+  /// Only of nodes that have a cluster.
+  std::map<server_id, announcement> announced_;
 };
 
 } // namespace caf::raft
