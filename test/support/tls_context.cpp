@@ -232,9 +232,26 @@ TEST_CASE("a renewal does not hide that the authority ends") {
   CHECK(should_renew(x.lifetime, x.left));
   x = renewed->status(year(2099));
   CHECK(x.left > x.lifetime);
-  CHECK(!authority.context(authority.certificate(1))
-           ->status(now)
-           .ends_with_authority);
+  auto ends_with_authority = [&](int until) {
+    return authority.context(authority.certificate(1, {}, years(2020, until)))
+      ->status(now)
+      .ends_with_authority;
+  };
+  CHECK(ends_with_authority(2100));
+  CHECK(!ends_with_authority(2099));
+}
+
+TEST_CASE("a short-lived certificate does not hide one that is due") {
+  test_authority authority;
+  using std::chrono::days;
+  auto now = year(2050) - days(10);
+  auto due = authority.context(authority.certificate(1, {}, years(2020, 2050)));
+  auto fresh
+    = authority.context(authority.certificate(1, {}, {now, now + days(9)}));
+  shown_certificates all;
+  all.add(fresh);
+  all.add(due);
+  CHECK(all.most_urgent(now)->expires == year(2050));
 }
 
 TEST_CASE("a refused file shows, whichever certificate expires first") {
@@ -458,6 +475,23 @@ TEST_CASE(
   CHECK(working_directions(bad) == 0);
   CHECK(working_directions(good) == 2);
   CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
+}
+
+TEST_CASE("a member takes a list that revokes it, but no revoked certificate") {
+  stored_certificates f;
+  auto first = f.authority.certificate(1);
+  auto next = f.authority.certificate(1);
+  f.write(first);
+  f.files.revoked = f.directory + "/a.crl";
+  f.write(f.files.revoked, pem_of(list_with(next).get()));
+  auto context = tls_context::open(f.files, tls_purpose::members).value();
+  f.write(f.files.revoked,
+          *read_file(f.files.revoked) + pem_of(list_with(first).get()));
+  CHECK(context->refresh().value());
+  CHECK(!tls_context::open(f.files, tls_purpose::members));
+  f.write(next);
+  CHECK(!context->refresh().value());
+  CHECK(!context->refresh());
 }
 
 TEST_CASE("an authority can be replaced although the list is still its own") {

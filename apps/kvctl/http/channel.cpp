@@ -68,6 +68,10 @@ std::string advice_for(int reason) {
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
       return "The member wants a certificate: name one with --tls-cert and "
              "--tls-key";
+    // TLS 1.2 has no alert for a missing certificate.
+    case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE:
+      return "If the member wants a certificate, name one with --tls-cert and "
+             "--tls-key. Otherwise check its --tls-ciphers";
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       return "Use a --tls-cert from the authority in the member's "
              "--tls-client-ca";

@@ -104,6 +104,9 @@ raft::tls_texts read_authority(const std::string& name) {
     ERR_clear_error();
     throw std::runtime_error{"the key is not that of the authority"};
   }
+  if (X509_check_ca(chain.front().get()) == 0)
+    throw std::runtime_error{name
+                             + ".crt is not the certificate of an authority"};
   if (X509_cmp_current_time(X509_get0_notAfter(chain.front().get())) < 0)
     throw std::runtime_error{
       fmt::format("{0}.crt has expired. To begin with another authority, move "
@@ -126,6 +129,12 @@ raft::tls_texts open_authority(const std::string& directory) {
     raft::key_algorithm::p256, period_of(std::chrono::hours(24 * max_days)));
   write_pair(name, made);
   return made;
+}
+
+raft::wall_time end_of(const raft::tls_texts& authority) {
+  auto chain
+    = raft::certificates_in(authority.certificate, "authority").value();
+  return raft::time_of(X509_get0_notAfter(chain.front().get()));
 }
 
 void write_certificate(const raft::tls_texts& by,
@@ -180,6 +189,14 @@ std::string make_certificates(const argument_list& args) {
                             "{0}/ca.key: can issue certificates for anyone; "
                             "keep it elsewhere\n",
                             opts.directory);
+  // A member that is not given the authority knows only the end of its certificate.
+  if (auto end = end_of(authority); end < period.until) {
+    period.until = end;
+    result += fmt::format("The certificates end with the authority, in {} "
+                          "days. Replace the authority before that\n",
+                          (end - std::chrono::system_clock::now())
+                            / std::chrono::days(1));
+  }
   for (size_t i = 0; i < members.size(); ++i) {
     raft::certificate_request wanted;
     wanted.member = raft::server_id{i + 1};

@@ -5,6 +5,7 @@
 #include "kvnode/support/temporary_file.hpp"
 
 #include <caf/raft/http/tokens.hpp>
+#include <caf/raft/support/certificate_authority.hpp>
 #include <caf/raft/support/tls_context.hpp>
 
 #include <doctest/doctest.h>
@@ -13,7 +14,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -58,6 +61,33 @@ TEST_CASE("certs does not overwrite the key of an authority") {
   std::filesystem::remove(home.path + "/ca.crt");
   CHECK_THROWS(run(args));
   CHECK(caf::raft::read_file(home.path + "/ca.key").value() == key);
+}
+
+TEST_CASE("certs takes no other certificate for an authority") {
+  home_directory home;
+  std::vector<std::string> args{"certs", "--dir", home.path};
+  run(args);
+  for (const auto* x : {".crt", ".key"})
+    std::filesystem::rename(home.path + "/client" + x, home.path + "/ca" + x);
+  CHECK_THROWS(run(args));
+}
+
+TEST_CASE("certs issues nothing beyond the end of its authority") {
+  namespace raft = caf::raft;
+  home_directory home;
+  auto now = std::chrono::floor<std::chrono::seconds>(
+    std::chrono::system_clock::now());
+  auto end = now + std::chrono::days(20);
+  auto authority = raft::make_authority(raft::key_algorithm::p256, {now, end});
+  std::ofstream{home.path + "/ca.crt"} << authority.certificate;
+  std::ofstream{home.path + "/ca.key"} << authority.key;
+  CHECK(run({"certs", "--dir", home.path}).find("end with the authority")
+        != std::string::npos);
+  auto name = home.path + "/member-1";
+  auto made = raft::tls_context::open({name + ".crt", name + ".key", ""},
+                                      raft::tls_purpose::clients)
+                .value();
+  CHECK(made->present().period.until == end);
 }
 
 TEST_CASE("certs makes certificates that members accept, and renews them") {

@@ -50,9 +50,12 @@ open_certificate(const node_settings& cfg, const logger& say) {
       cfg.on_other_id && cfg.join && !named.empty()) {
     (*found)->check_next(
       [named, address = cfg.members[cfg.id.value - 1]](auto&, auto& names) {
-        return names.members == named
-                 ? ""
-                 : identity_problem(names, named.front(), address);
+        auto problem = names.members == named
+                         ? ""
+                         : identity_problem(names, named.front(), address);
+        return problem.empty()
+                 ? problem
+                 : problem + ". If this member still waits to join, restart it";
       });
     return found;
   }

@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <ctime>
+
 namespace caf::raft {
 
 namespace {
@@ -63,6 +66,15 @@ std::string pem_of(EVP_PKEY* key) {
   return written_by([&](BIO* to) {
     PEM_write_bio_PrivateKey(to, key, nullptr, nullptr, 0, nullptr, nullptr);
   });
+}
+
+wall_time time_of(const ASN1_TIME* from) {
+  // "No end" is the year 9999, which `wall_time` cannot represent.
+  constexpr time_t latest = 7'258'118'400;
+  std::tm parts{};
+  if (ASN1_TIME_to_tm(from, &parts) != 1)
+    return {};
+  return wall_time{std::chrono::seconds{std::min(timegm(&parts), latest)}};
 }
 
 } // namespace caf::raft

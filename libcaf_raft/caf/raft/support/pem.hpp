@@ -2,6 +2,7 @@
 
 #include "caf/raft/error.hpp"
 #include "caf/raft/support/openssl_ptr.hpp"
+#include "caf/raft/time.hpp"
 
 #include <string>
 #include <string_view>
@@ -31,5 +32,8 @@ std::string pem_of(X509_CRL* revoked);
 
 /// Returns a private key without a passphrase.
 std::string pem_of(EVP_PKEY* key);
+
+/// Converts a date of a certificate.
+wall_time time_of(const ASN1_TIME* from);
 
 } // namespace caf::raft

@@ -112,4 +112,15 @@ result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem,
   return done{};
 }
 
+bool revokes_new_certificate(SSL_CTX* context, SSL_CTX* before) {
+  auto* own = SSL_CTX_get0_certificate(context);
+  if (before != nullptr && X509_cmp(own, SSL_CTX_get0_certificate(before)) == 0)
+    return false;
+  openssl_ptr<X509_STORE_CTX> check{X509_STORE_CTX_new()};
+  return X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context), own,
+                             nullptr)
+           == 1
+         && is_revoked(check.get(), own);
+}
+
 } // namespace caf::raft

@@ -20,4 +20,8 @@ result_of<std::string> read_revocations(const std::string& name);
 result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem,
                                SSL_CTX* before);
 
+/// Returns whether the lists of a context have its own certificate. The certificate of
+/// `before` (which may be null) does not count, since a new list must take effect.
+bool revokes_new_certificate(SSL_CTX* context, SSL_CTX* before);
+
 } // namespace caf::raft

@@ -1,5 +1,9 @@
 #include "caf/raft/support/shown_certificates.hpp"
 
+#include "caf/raft/data/renewal.hpp"
+
+#include <utility>
+
 namespace caf::raft {
 
 void shown_certificates::add(const std::shared_ptr<const tls_context>& x) {
@@ -10,9 +14,11 @@ void shown_certificates::add(const std::shared_ptr<const tls_context>& x) {
 
 std::optional<certificate_status>
 shown_certificates::most_urgent(wall_time now) const {
-  // One that is not valid yet is of no use either.
-  auto usable_for = [](const certificate_status& x) {
-    return x.left > x.lifetime ? timespan{} : x.left;
+  // A short-lived certificate must not hide one that is due.
+  auto rank = [](const certificate_status& x) {
+    // One that is not valid yet is of no use either.
+    auto left = x.left > x.lifetime ? timespan{} : x.left;
+    return std::pair{!should_renew(x.lifetime, left), left};
   };
   std::optional<certificate_status> result;
   std::lock_guard guard{mutex_};
@@ -23,7 +29,7 @@ shown_certificates::most_urgent(wall_time now) const {
       continue;
     auto found = x->status(now);
     is_outdated = is_outdated || found.is_outdated;
-    if (!result || usable_for(found) < usable_for(*result))
+    if (!result || rank(found) < rank(*result))
       result = found;
   }
   if (result)

@@ -66,15 +66,6 @@ const std::string& main_file(const tls_files& files) {
 
 // -- time ---------------------------------------------------------------------
 
-wall_time time_of(const ASN1_TIME* from) {
-  // "No end" is the year 9999, which `wall_time` cannot represent.
-  constexpr time_t latest = 7'258'118'400;
-  std::tm parts{};
-  if (ASN1_TIME_to_tm(from, &parts) != 1)
-    return {};
-  return wall_time{std::chrono::seconds{std::min(timegm(&parts), latest)}};
-}
-
 /// The periods of a certificate and of those that it depends on.
 using period_list = std::vector<certificate_period>;
 
@@ -89,10 +80,14 @@ certificate_period overlap_of(const period_list& xs) {
   return result;
 }
 
-/// Returns the lifetime of the authority that ends first; zero if the certificate does.
+/// Returns the lifetime of the authority that ends first; zero if all outlast the certificate.
 timespan lifetime_of_limiting_authority(const period_list& xs) {
-  auto first = std::ranges::min_element(xs, {}, &certificate_period::until);
-  return first == xs.begin() ? timespan{} : first->until - first->from;
+  if (xs.size() < 2)
+    return {};
+  auto first = std::ranges::min_element(xs.begin() + 1, xs.end(), {},
+                                        &certificate_period::until);
+  return first->until > xs.front().until ? timespan{}
+                                         : first->until - first->from;
 }
 
 /// Says why a certificate should not replace the present one at this time;
@@ -251,8 +246,15 @@ tls_context::load(const tls_texts& texts) const {
     if (result.names.is_for_servers && result.names.is_for_clients)
       try_handshake(context, context);
   }
-  if (!texts.revoked.empty())
-    refuse_revoked(context, texts.revoked, current().get()).value();
+  if (!texts.revoked.empty()) {
+    auto before = current();
+    refuse_revoked(context, texts.revoked, before.get()).value();
+    if (purpose_ == tls_purpose::members
+        && revokes_new_certificate(context, before.get()))
+      throw std::runtime_error{
+        "other members would refuse this certificate: the revocation list has "
+        "its serial number, under the name of its authority"};
+  }
   result.period = overlap_of(periods);
   return {std::move(result), std::move(periods)};
 }
