@@ -470,6 +470,23 @@ TEST_CASE("the values of a shortened new file come from the log") {
   writer.check(servers, 1);
 }
 
+TEST_CASE("a member does not start again without the options from a pipe") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  auto kvnode = servers.command_of(1);
+  kvnode.args.insert(
+    kvnode.args.begin(),
+    {"/bin/bash", "-c",
+     R"(exec "$0" "$@" --config /dev/stdin < <(echo name = a))"});
+  process child{kvnode};
+  read_until_answered(servers, 1, "a");
+  for (auto& x : value_files(servers, 1))
+    fs::resize_file(x, 0);
+  CHECK(child.wait(seconds(90)).value().code == 1);
+  CHECK(mentions(servers.log_of(1), "/dev/stdin can be read only once"));
+}
+
 TEST_CASE("a member without a leader replaces a removed file, too") {
   cluster servers{{.members = 2, .args = value_options()}};
   store_two_values(servers);

@@ -37,6 +37,8 @@ struct restart_plan {
   bool repairs = false;
   std::string program;
   std::vector<std::string> args;
+  /// A `--config` that is no regular file. Read again, it would be empty.
+  std::string piped_config;
   /// The signal for the end of the parent process. Only one thread has it.
   int orphan_signal = 0;
   std::atomic<bool> is_forbidden = false;
@@ -72,6 +74,11 @@ std::vector<char*> pointers_to(std::vector<std::string>& xs) {
   auto& plan = plan_of_restart();
   if (plan.is_forbidden)
     exit_with_failure();
+  if (!plan.piped_config.empty()) {
+    complain("cannot start again, since " + plan.piped_config
+             + " can be read only once. Start this member again yourself");
+    exit_with_failure();
+  }
   auto prefix = std::string{variable} + "=";
   std::vector variables{prefix + value};
   for (auto** x = environ; *x != nullptr; ++x)
@@ -107,7 +114,8 @@ void refuse_diverged(const std::string& directory) {
 } // namespace
 
 void prepare_rebuild(const raft::node_settings& node,
-                     const std::vector<std::string>& args) {
+                     const std::vector<std::string>& args,
+                     const std::string& config) {
   auto& plan = plan_of_restart();
   std::error_code ignored;
   if (!node.repair)
@@ -115,6 +123,9 @@ void prepare_rebuild(const raft::node_settings& node,
   plan.directory = node.data_dir;
   plan.repairs = node.repair;
   plan.program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  if (!std::filesystem::is_regular_file(config, ignored)
+      && config != "/dev/null")
+    plan.piped_config = config;
   plan.args = args;
   plan.args.insert(plan.args.begin(), program_invocation_name);
   prctl(PR_GET_PDEATHSIG, &plan.orphan_signal);

@@ -11,9 +11,11 @@ namespace kvnode {
 
 /// Notes how this process can start again. Call it before other threads start.
 /// @param args The arguments without the program's name.
+/// @param config The file of `--config`; empty if there is none.
 /// @throws std::runtime_error if the member has diverged, and `--repair` is off.
 void prepare_rebuild(const caf::raft::node_settings& node,
-                     const std::vector<std::string>& args);
+                     const std::vector<std::string>& args,
+                     const std::string& config);
 
 /// The process is shutting down: from now on it ends instead of starting again.
 void forbid_restart();
