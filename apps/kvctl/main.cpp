@@ -152,6 +152,8 @@ int main(int argc, char** argv) {
   kvnode::reserve_standard_streams();
   // The exit status must tell the outcome even if stdout is closed.
   std::signal(SIGPIPE, SIG_IGN);
+  // Otherwise `std::cin` takes an error for the end of the input.
+  std::ios::sync_with_stdio(false);
   command_result end;
   try {
     end = run(std::vector<std::string>{argv + 1, argv + argc});

@@ -3,15 +3,15 @@
 #include "process/support/testing.hpp"
 
 #include <csignal>
+#include <filesystem>
 #include <fstream>
 #include <string>
 #include <vector>
 
-#include <csignal>
-#include <filesystem>
-#include <fstream>
-
+#include <fcntl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 using namespace harness;
 
@@ -93,27 +93,47 @@ TEST_CASE("kvctl holds a lock until its job has ended, and leaves other "
   std::ofstream{home.path() + "/program"}
     << "trap 'touch $0.signaled' TERM; touch $0.runs\n"
        "until [ -e $0.ends ] || [ ! -e $0 ]; do sleep .05; done\n";
+  auto log = home.path() + "/log";
+  std::fstream full_pipe;
+  SUBCASE("and says so") {
+  }
+  SUBCASE("although nobody reads its output") {
+    REQUIRE(::mkfifo(log.c_str(), 0600) == 0);
+    full_pipe.open(log);
+    auto fd = ::open(log.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    while (::write(fd, "x", 1) == 1) {
+    }
+    ::close(fd);
+  }
   process holder{{.args = {"/bin/sh", "-c",
                            "cp program bystander; sh bystander & exec \"$0\" "
-                           "lock n sh -c 'sh program; true'",
+                           "lock n sh -c 'sh program 2>/dev/null; true'",
                            KVCTL_PATH},
                   .environment = {"KVCTL_ENDPOINTS=127.0.0.1:"
                                   + std::to_string(servers.http_port(1))},
                   .directory = home.path(),
-                  .log = home.path() + "/log"}};
+                  .log = log}};
   await("the job",
         [&] { return has("program.runs") && has("bystander.runs"); });
   holder.send(SIGTERM);
   await("kvctl to wait", [&] {
     return has("program.signaled")
-           && contents_of(home.path() + "/log").find("still runs")
-                != std::string::npos;
+           && (full_pipe.is_open()
+               || contents_of(log).find("still runs") != std::string::npos);
   });
   CHECK(servers.contents(1).size() == 1);
   std::ofstream{home.path() + "/program.ends"}.close();
   CHECK(holder.wait(seconds(60)).value().code == 128 + SIGTERM);
   CHECK(servers.contents(1).empty());
   CHECK(!has("bystander.signaled"));
+}
+
+TEST_CASE("kvctl import takes no error of stdin for its end") {
+  workplace x{1};
+  auto child
+    = x.start("out", {"/bin/sh", "-c", R"(exec "$0" import - <.)", KVCTL_PATH});
+  CHECK(workplace::status_of(child) == 2);
+  CHECK(x.text("out").find("cannot read further") != std::string::npos);
 }
 
 TEST_CASE(

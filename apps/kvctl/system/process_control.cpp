@@ -1,6 +1,7 @@
 #include "kvctl/system/process_control.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -151,7 +152,9 @@ public:
     if (!status_)
       return {};
     if (auto left = processes(); is_interrupted_ && !left.empty()) {
-      if (!std::exchange(has_told_, true))
+      // If this thread waits for the reader of stderr, nobody renews the lease.
+      pollfd out{STDERR_FILENO, POLLOUT, 0};
+      if (::poll(&out, 1, 0) == 1 && !std::exchange(has_told_, true))
         std::fprintf(stderr,
                      "kvctl: the command has ended, but process %d of it still "
                      "runs; the lock is held until that ends\n",
