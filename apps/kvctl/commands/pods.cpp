@@ -46,13 +46,17 @@ struct committed_members {
   bool has_leader = true;
   uint64_t index = 0;
   std::map<std::string, uint64_t> ids_by_address{};
+  /// The cluster has asked for a token or a login.
+  bool is_refused = false;
 };
 
 /// Reads the members where all acknowledged changes are known. Needs a leader.
 committed_members read_members(options opts, const environment& env) {
   auto barrier = ask_revision(opts, env);
   if (barrier.end.code != outcome::done)
-    return {barrier.end, false};
+    return {.end = barrier.end,
+            .has_leader = false,
+            .is_refused = barrier.answer.status == 401};
   opts.endpoints = {opts.endpoints[barrier.endpoint]};
   auto found = call({.target = "/members"}, opts, env);
   if (found.end.code != outcome::done)
@@ -137,8 +141,7 @@ command_result shrink(const pod_set& set, const options& opts,
     if (members.end.code != outcome::done) {
       // The upgrade may be the one that repairs the cluster.
       auto is_down = set.may_be_down && !members.has_leader;
-      auto is_refused = set.may_be_refused
-                        && members.end.code == outcome::invalid;
+      auto is_refused = set.may_be_refused && members.is_refused;
       if ((is_down || is_refused)
           && !env.has_address(set.host_of(set.replicas))) {
         env.warn("no pod has to go, and the members are not checked: "

@@ -75,7 +75,7 @@ struct release : process_control {
     std::map<std::string, std::string> headers{x.headers.begin(),
                                                x.headers.end()};
     if (has_users && headers["Authorization"] != "Bearer t")
-      return refusal(401);
+      return refusal(status_without_login);
     if (x.target == "/txn")
       return success("{}");
     if (x.method != "GET") {
@@ -159,6 +159,7 @@ struct release : process_control {
   const reply empty_pod = success(R"({"cluster_id":null})");
   std::vector<reply> statuses{lost(), empty_pod, empty_pod};
   bool has_users = false;
+  int status_without_login = 401;
   bool loses_answer = false;
   int restore_status = 0;
   int restores = 0;
@@ -202,7 +203,12 @@ TEST_CASE_FIXTURE(release, "a login is needed only if a pod has to go") {
   has_users = true;
   CHECK(shrink() == outcome::invalid);
   CHECK(shrink({"--may-be-refused"}) == outcome::done);
-  hosts = {"e2e-3.e2e-peers"};
+  SUBCASE("a pod has to go") {
+    hosts = {"e2e-3.e2e-peers"};
+  }
+  SUBCASE("the refusal has another reason") {
+    status_without_login = 400;
+  }
   CHECK(shrink({"--may-be-refused"}) == outcome::invalid);
 }
 
