@@ -481,8 +481,8 @@ TEST_CASE("a member does not start again without the options from a pipe") {
      R"(exec "$0" "$@" --config /dev/stdin < <(echo name = a))"});
   process child{kvnode};
   read_until_answered(servers, 1, "a");
-  for (auto& x : value_files(servers, 1))
-    fs::resize_file(x, 0);
+  overwriter{5}.write_bytes(servers, 8 << 20);
+  fs::resize_file(servers.data_dir(1) + "/machine-state/2.values", 0);
   CHECK(child.wait(seconds(90)).value().code == 1);
   CHECK(mentions(servers.log_of(1), "/dev/stdin can be read only once"));
 }
