@@ -6,9 +6,12 @@
 #include "caf/raft/support/tcp_socket.hpp"
 
 #include <caf/all.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/io/network/multiplexer.hpp>
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <dlfcn.h>
 #include <filesystem>
@@ -28,7 +31,7 @@ namespace fs = std::filesystem;
 namespace {
 
 /// A state machine without state.
-class no_machine final : public state_machine {
+class no_machine : public state_machine {
 public:
   bytes apply(index_t, bytes_view) override {
     return {};
@@ -49,6 +52,53 @@ public:
   bool quick() const override {
     return true;
   }
+};
+
+/// Loads a large snapshot slowly, and counts the chunks between two rounds of the event loop.
+class slow_machine final : public no_machine {
+public:
+  struct counts {
+    size_t in_this_round = 0;
+    size_t most = 0;
+  };
+
+  slow_machine(caf::actor_system& sys, std::shared_ptr<counts> to)
+    : sys_(sys),
+      to_(std::move(to)) {
+    // nop
+  }
+
+  std::unique_ptr<state_view> view() override {
+    return std::make_unique<whole_view>(bytes(8 << 20));
+  }
+
+  std::unique_ptr<state_loader> loader() override {
+    return std::make_unique<slow_loader>(*this);
+  }
+
+private:
+  struct slow_loader final : state_loader {
+    explicit slow_loader(slow_machine& x) : of(x) {
+      // nop
+    }
+
+    void write(bytes_view) override {
+      of.to_->most = std::max(of.to_->most, ++of.to_->in_this_round);
+      of.sys_.middleman().backend().post(
+        [to = of.to_] { to->in_this_round = 0; });
+      for (int i = 0; i < 2000; ++i)
+        std::this_thread::yield();
+    }
+
+    void finish() override {
+      // nop
+    }
+
+    slow_machine& of;
+  };
+
+  caf::actor_system& sys_;
+  std::shared_ptr<counts> to_;
 };
 
 /// Has one command of this kind.
@@ -395,6 +445,23 @@ TEST_CASE_FIXTURE(node_fixture, "a group with other types does not start") {
   auto self = start();
   CHECK(spawn_with(*self, "double").error().code == errc::invalid_argument);
   CHECK(spawn_with(*self, "double", false));
+}
+
+TEST_CASE_FIXTURE(node_fixture,
+                  "sockets are served while a snapshot is loaded") {
+  auto counts = std::make_shared<slow_machine::counts>();
+  for (int starts = 0; starts < 2; ++starts) {
+    auto self = start();
+    auto group = self
+                   ->spawn_group([&] {
+                     return std::make_unique<slow_machine>(*sys, counts);
+                   })
+                   .value();
+    CHECK(write(group) == errc::none);
+    CHECK(ask(group, request_snapshot{}) == errc::none);
+  }
+  CHECK(counts->most > 0);
+  CHECK(counts->most <= 8);
 }
 
 TEST_CASE_FIXTURE(node_fixture, "a node keeps its directory after a chdir") {

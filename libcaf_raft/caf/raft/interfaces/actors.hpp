@@ -325,8 +325,8 @@ using role_actor = receiver_of<
 using applier_actor
   = receiver_of<apply_entries, run_queries, log_read, wake, start_applying,
                 load_snapshot, take_snapshot, chunk_read, chunk_written,
-                checkpoint_stored, view_more, look_at_disk, collect_due,
-                collect_batches, stop>;
+                checkpoint_stored, view_more, load_more, look_at_disk,
+                collect_due, collect_batches, stop>;
 
 // -- the server ---------------------------------------------------------------
 

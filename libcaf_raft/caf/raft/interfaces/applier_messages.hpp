@@ -82,6 +82,9 @@ struct snapshot_wake {};
 /// To itself: read the next piece of the view.
 struct view_more {};
 
+/// To itself: ask for the next chunks of the snapshot that is being loaded.
+struct load_more {};
+
 /// The state machine has the state of this snapshot.
 struct snapshot_loaded {
   snapshot_head_ptr head;

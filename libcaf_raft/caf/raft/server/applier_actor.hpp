@@ -52,6 +52,7 @@ public:
   void on(checkpoint_stored);
   void on(const chunk_written& msg);
   void on(view_more);
+  void on(load_more);
 
   /// Applies all that a stopped member has of the group, and gives the machine away.
   /// For an applier that is no actor and has no handles; its `fatal` must throw.

@@ -1,4 +1,5 @@
 #include "caf/raft/assert.hpp"
+#include "caf/raft/compat/paced_messages.hpp"
 #include "caf/raft/server/applier_actor.hpp"
 
 #include <algorithm>
@@ -120,8 +121,13 @@ void applier_state::go_on_loading(bytes_view chunk) {
   if (error)
     return cannot_load(*error);
   if (is_last)
-    end_loading();
-  else
+    return end_loading();
+  // With a chunk always waiting, this actor would keep the I/O thread from its sockets.
+  detail::post_paced(self_, load_more{});
+}
+
+void applier_state::on(load_more) {
+  if (loading_.head)
     ask_for_chunks();
 }
 
