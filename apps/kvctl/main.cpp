@@ -128,6 +128,10 @@ command_result run(const invocation& x) {
   if (auto problem = open_credentials(x.opts, me); !problem.empty())
     return {outcome::invalid, problem};
   auto env = make_environment(me);
+  auto& tls = x.opts.tls;
+  env.has_drained_stdin = std::ranges::any_of(
+    std::vector{x.opts.token_file, tls.authority, tls.certificate, tls.key},
+    is_piped_stdin);
   std::unique_ptr<process_control> processes;
   env.take_signals = [&]() -> process_control& {
     processes = take_signals();

@@ -195,6 +195,10 @@ TEST_CASE("kvctl, curl and etcdctl get the same backup, with TLS and tokens") {
   auto url = "https://" + address_of(servers, 1);
   auto kvctl = "kvctl --tls-ca certs/ca.crt --endpoints " + url;
   auto ours = kvctl + " --token-file ops.token";
+  auto piped = "cat ops.token | " + kvctl + " --token-file /dev/stdin ";
+  CHECK(home.run(piped + "get ballast0") == 0);
+  for (auto* reader : {"put empty -", "import -", "import /dev/stdin"})
+    CHECK(home.run(piped + reader) == 2);
   std::vector lines{ours + " backup file", ours + " backup - >file"};
   if (installed("/usr/bin/curl"))
     for (auto& target : {url + "/backup", url + "/_api/backup"})

@@ -122,6 +122,8 @@ private:
 
 command_result import_keys(const std::string& path, bool overwrites,
                            const options& opts, const environment& env) {
+  if (auto end = check_input(path, env); end.code != outcome::done)
+    return end;
   key_import job{overwrites, opts, env};
   if (path == "-")
     return job.run(*env.input);

@@ -35,6 +35,8 @@ struct environment {
   std::function<std::optional<std::string>()> read_stdin;
   /// The same input, to read it line by line.
   std::istream* input = nullptr;
+  /// Whether a token, a certificate or a key has come from stdin, so that nothing is left.
+  bool has_drained_stdin = false;
   /// Takes over the signals. Call it before the first request.
   std::function<process_control&()> take_signals;
   /// Whether a host name may have an address: false only if the resolver knows of none.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -43,8 +44,25 @@ std::optional<std::string> read_file(const std::string& path) {
   return result;
 }
 
+bool is_piped_stdin(const std::string& path) {
+  struct stat named {};
+  struct stat input {};
+  return ::stat(path.c_str(), &named) == 0 && ::fstat(STDIN_FILENO, &input) == 0
+         && S_ISFIFO(input.st_mode) && named.st_dev == input.st_dev
+         && named.st_ino == input.st_ino;
+}
+
+command_result check_input(const std::string& file, const environment& env) {
+  if (env.has_drained_stdin && (file == "-" || is_piped_stdin(file)))
+    return {outcome::invalid, "stdin cannot give both the credentials and the "
+                              "data. Put one of them into a file"};
+  return {};
+}
+
 command_result read_body(const std::string& file, const environment& env,
                          request& to) {
+  if (auto end = check_input(file, env); end.code != outcome::done)
+    return end;
   auto is_stdin = file == "-";
   auto found = is_stdin ? env.read_stdin() : read_file(file);
   if (!found)

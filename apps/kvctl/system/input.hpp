@@ -16,6 +16,12 @@ std::optional<std::string> read_all(int fd);
 
 std::optional<std::string> read_file(const std::string& path);
 
+/// Returns whether this is a name of stdin, and that can be read only once.
+bool is_piped_stdin(const std::string& path);
+
+/// Refuses a file, or `-` for stdin, that would seem empty since it has been read already.
+command_result check_input(const std::string& file, const environment& env);
+
 /// Reads the body of a request from a file, or from stdin if that is `-`.
 command_result read_body(const std::string& file, const environment& env,
                          request& to);
