@@ -28,7 +28,7 @@ size_t places_for_hashes() {
 }
 
 bool is_valid_password(std::string_view x) {
-  return x.size() <= 72 && x.find('\0') == x.npos;
+  return x.size() <= max_password && x.find('\0') == x.npos;
 }
 
 std::string hash_password(const std::string& password, unsigned cost) {

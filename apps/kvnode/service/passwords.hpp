@@ -6,7 +6,9 @@
 
 namespace kvnode {
 
-/// bcrypt would ignore all after 72 bytes, or after a zero byte.
+constexpr size_t max_password = 72;
+
+/// bcrypt would ignore all after `max_password` bytes, or after a zero byte.
 bool is_valid_password(std::string_view x);
 
 /// Returns how many hashes may be computed at once: one for every two cores.

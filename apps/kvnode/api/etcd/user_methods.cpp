@@ -225,9 +225,11 @@ void serve_authenticate(rpc& call, pb::AuthenticateRequest& x) {
     if (found != nullptr && found->name == x.name())
       return give_token(call, x.password());
   }
-  if (std::max(x.name().size(), x.password().size()) > user_table::max_name)
+  if (x.name().size() > user_table::max_name)
     return call.fail(wrong_password());
-  call.catch_up([&call, &facts, name = x.name(), password = x.password()] {
+  // As in etcd, a longer password fits if its beginning does.
+  auto password = x.password().substr(0, max_password);
+  call.catch_up([&call, &facts, name = x.name(), password] {
     if (facts.changes->needs_users())
       log_in_user(call, name, password);
     else if (facts.tokens)

@@ -140,6 +140,14 @@ TEST_CASE_FIXTURE(users_fixture, "a session ends") {
   CHECK(log_in("root").starts_with("Bearer"));
 }
 
+TEST_CASE_FIXTURE(users_fixture, "only the first 72 bytes of a login count") {
+  std::string password(72, 'x');
+  as_root("auth/user/changepw",
+          fmt::format(R"({{"name":"ann","password":"{}"}})", password));
+  CHECK(log_in("ann", password + std::string(2000, 'y')).starts_with("Bearer"));
+  CHECK(log_in("ann", password.substr(1)) == "400");
+}
+
 TEST_CASE_FIXTURE(users_fixture, "only an aged session in use is renewed") {
   auto renewals = [this] {
     use("a");
