@@ -191,7 +191,9 @@ std::string make_certificates(const argument_list& args) {
                             opts.directory);
   // A member that is not given the authority knows only the end of its certificate.
   if (auto end = end_of(authority); end < period.until) {
-    period.until = end;
+    // The warning comes in the last third of a lifetime, so a short one would end it.
+    period = {
+      std::min<raft::wall_time>(period.from, end - std::chrono::days(90)), end};
     result += fmt::format("The certificates end with the authority, in {} "
                           "days. Replace the authority before that\n",
                           (end - std::chrono::system_clock::now())

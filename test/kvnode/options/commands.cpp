@@ -4,6 +4,7 @@
 #include "kvnode/support/saved_text.hpp"
 #include "kvnode/support/temporary_file.hpp"
 
+#include <caf/raft/data/renewal.hpp>
 #include <caf/raft/http/tokens.hpp>
 #include <caf/raft/support/certificate_authority.hpp>
 #include <caf/raft/support/tls_context.hpp>
@@ -87,7 +88,9 @@ TEST_CASE("certs issues nothing beyond the end of its authority") {
   auto made = raft::tls_context::open({name + ".crt", name + ".key", ""},
                                       raft::tls_purpose::clients)
                 .value();
+  auto status = made->status(now);
   CHECK(made->present().period.until == end);
+  CHECK(raft::should_renew(status.lifetime, status.left));
 }
 
 TEST_CASE("certs makes certificates that members accept, and renews them") {
