@@ -67,13 +67,6 @@ options options_of(const argument_list& args, const environment& variables) {
                          variables);
 }
 
-std::string config_of(const options& opts) {
-  for (auto& [name, value] : opts.given)
-    if (name == "--config")
-      return value;
-  return {};
-}
-
 int run(const argument_list& args) {
   auto signals = block_signals();
   for (auto& x : commands)
@@ -89,7 +82,7 @@ int run(const argument_list& args) {
   environment variables = [](const char* name) { return std::getenv(name); };
   auto opts = options_of(args, variables);
   set_log_style({opts.format, opts.node.id});
-  prepare_rebuild(opts.node, args, config_of(opts));
+  prepare_rebuild(opts.node, args, piped_config_of(opts));
   return serve_member(std::move(opts), variables, signals);
 }
 

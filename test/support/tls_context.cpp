@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -311,6 +312,24 @@ TEST_CASE("a certificate follows its files") {
   CHECK(context.current() != first);
   CHECK(context.present().names.members == std::vector{server_id{2}});
   CHECK(!refreshed());
+}
+
+TEST_CASE("a key from a pipe is kept while other files change") {
+  stored_certificates stored;
+  auto texts = stored.authority.certificate(1);
+  stored.write(texts);
+  std::array<int, 2> ends{};
+  REQUIRE(pipe(ends.data()) == 0);
+  REQUIRE(write(ends[1], texts.key.data(), texts.key.size())
+          == std::ssize(texts.key));
+  close(ends[1]);
+  stored.files.key = "/dev/fd/" + std::to_string(ends[0]);
+  auto context = tls_context::open(stored.files, tls_purpose::members).value();
+  CHECK(drained_pipe() == stored.files.key);
+  CHECK(!context->refresh().value());
+  stored.write(stored.files.authority, texts.authority + "\n");
+  CHECK(context->refresh().value());
+  close(ends[0]);
 }
 
 TEST_CASE("a certificate follows its files after a chdir") {

@@ -169,6 +169,10 @@ options options_as_etcd(const argument_list& args,
   auto warnings = add_automatic_certificates(flags);
   auto translated = options_for(flags);
   auto early = parse_translated(translated, variables);
+  if (auto pipe = piped_config_of(early); !pipe.empty())
+    throw invalid_option{"KVNODE_CONFIG: with the flags of etcd, this must be "
+                         "a regular file, which "
+                         + pipe + " is not"};
   set_log_style({early.format, {}});
   std::ranges::move(warnings_about(flags), std::back_inserter(warnings));
   for (const auto& x : warnings)

@@ -6,6 +6,7 @@
 #include "kvnode/options/option_rules.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 
 namespace kvnode {
@@ -283,6 +284,15 @@ parse_command_line(const argument_list& args, const environment& variables,
     return raft::failure{raft::errc::invalid_argument, ex.what()};
   }
   return result;
+}
+
+std::string piped_config_of(const options& opts) {
+  std::error_code ignored;
+  for (auto& [name, value] : opts.given)
+    if (name == "--config" && value != "/dev/null"
+        && !std::filesystem::is_regular_file(value, ignored))
+      return value;
+  return {};
 }
 
 } // namespace kvnode

@@ -123,4 +123,7 @@ raft::result_of<options>
 parse_command_line(const argument_list& args, const environment& variables = {},
                    const std::string& commands = {}, options defaults = {});
 
+/// Returns the file of `--config` if it can be read only once; otherwise nothing.
+std::string piped_config_of(const options& opts);
+
 } // namespace kvnode

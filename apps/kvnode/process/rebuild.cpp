@@ -7,6 +7,7 @@
 #include <caf/raft/offline/found_cluster.hpp>
 #include <caf/raft/offline/stopped_member.hpp>
 #include <caf/raft/offline/survivors.hpp>
+#include <caf/raft/support/watched_files.hpp>
 
 #include <fcntl.h>
 #include <sys/prctl.h>
@@ -74,8 +75,10 @@ std::vector<char*> pointers_to(std::vector<std::string>& xs) {
   auto& plan = plan_of_restart();
   if (plan.is_forbidden)
     exit_with_failure();
-  if (!plan.piped_config.empty()) {
-    complain("cannot start again, since " + plan.piped_config
+  if (auto pipe = plan.piped_config.empty() ? raft::drained_pipe()
+                                            : plan.piped_config;
+      !pipe.empty()) {
+    complain("cannot start again, since " + pipe
              + " can be read only once. Start this member again yourself");
     exit_with_failure();
   }
@@ -115,7 +118,7 @@ void refuse_diverged(const std::string& directory) {
 
 void prepare_rebuild(const raft::node_settings& node,
                      const std::vector<std::string>& args,
-                     const std::string& config) {
+                     const std::string& piped_config) {
   auto& plan = plan_of_restart();
   std::error_code ignored;
   if (!node.repair)
@@ -123,9 +126,7 @@ void prepare_rebuild(const raft::node_settings& node,
   plan.directory = node.data_dir;
   plan.repairs = node.repair;
   plan.program = std::filesystem::read_symlink("/proc/self/exe", ignored);
-  if (!std::filesystem::is_regular_file(config, ignored)
-      && config != "/dev/null")
-    plan.piped_config = config;
+  plan.piped_config = piped_config;
   plan.args = args;
   plan.args.insert(plan.args.begin(), program_invocation_name);
   prctl(PR_GET_PDEATHSIG, &plan.orphan_signal);

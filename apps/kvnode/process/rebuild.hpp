@@ -11,11 +11,11 @@ namespace kvnode {
 
 /// Notes how this process can start again. Call it before other threads start.
 /// @param args The arguments without the program's name.
-/// @param config The file of `--config`; empty if there is none.
+/// @param piped_config The file of `--config` if it can be read only once; otherwise empty.
 /// @throws std::runtime_error if the member has diverged, and `--repair` is off.
 void prepare_rebuild(const caf::raft::node_settings& node,
                      const std::vector<std::string>& args,
-                     const std::string& config);
+                     const std::string& piped_config);
 
 /// The process is shutting down: from now on it ends instead of starting again.
 void forbid_restart();

@@ -6,6 +6,9 @@
 
 #include <doctest/doctest.h>
 
+#include <unistd.h>
+
+#include <array>
 #include <filesystem>
 #include <string_view>
 
@@ -30,4 +33,19 @@ TEST_CASE("our own settings replace the defaults that resemble those of etcd") {
   CHECK(usual.has_open_metrics);
   CHECK(!configured.has_open_metrics);
   std::filesystem::remove(directory);
+}
+
+TEST_CASE("our own file must not be a pipe, since it is read twice") {
+  kvnode::testing::temporary_file unique{""};
+  kvnode::argument_list args{"--data-dir", unique.name() + ".etcd"};
+  std::array<int, 2> ends{};
+  REQUIRE(pipe(ends.data()) == 0);
+  close(ends[1]);
+  auto file = "/dev/fd/" + std::to_string(ends[0]);
+  auto variables = [&](std::string_view name) {
+    return name == "KVNODE_CONFIG" ? file.c_str() : nullptr;
+  };
+  CHECK_THROWS_WITH(kvnode::options_as_etcd(args, variables),
+                    doctest::Contains("must be a regular file"));
+  close(ends[0]);
 }

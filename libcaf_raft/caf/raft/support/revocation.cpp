@@ -5,9 +5,6 @@
 
 #include <openssl/pem.h>
 
-#include <fstream>
-#include <sstream>
-
 namespace caf::raft {
 
 namespace {
@@ -66,11 +63,11 @@ bool knows_issuer(SSL_CTX* context, const X509_NAME* issuer) {
 
 result_of<std::string> read_revocations(const std::string& name) {
   // `read_file` is for text, and would change the bytes of DER.
-  std::ostringstream content;
-  content << std::ifstream{name, std::ios::binary}.rdbuf();
-  auto raw = content.str();
-  const auto* next = reinterpret_cast<const unsigned char*>(raw.data());
-  const auto* end = next + raw.size();
+  auto raw = read_bytes(name);
+  if (!raw)
+    return raw;
+  const auto* next = reinterpret_cast<const unsigned char*>(raw->data());
+  const auto* end = next + raw->size();
   std::string converted;
   while (openssl_ptr<X509_CRL> x{d2i_X509_CRL(nullptr, &next, end - next)})
     converted += pem_of(x.get());

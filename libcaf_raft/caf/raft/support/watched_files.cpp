@@ -8,10 +8,48 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <map>
+#include <mutex>
 #include <system_error>
 #include <utility>
 
 namespace caf::raft {
+
+namespace {
+
+struct drained_pipes {
+  std::mutex mutex;
+  /// By name and inode.
+  std::map<std::pair<std::string, ino_t>, std::string> contents;
+};
+
+/// Never destroyed, so it works until the process exits.
+drained_pipes& pipes_of_process() {
+  static auto* result = new drained_pipes;
+  return *result;
+}
+
+failure cannot_read(const std::string& name, const std::string& reason) {
+  return {errc::invalid_argument,
+          fmt::format("cannot read {}: {}", name, reason)};
+}
+
+result_of<std::string> read_to_end(const std::string& name) {
+  // With "e", programs that this process starts meanwhile do not inherit it.
+  auto* from = std::fopen(name.c_str(), "re");
+  if (from == nullptr)
+    return cannot_read(name, std::generic_category().message(errno));
+  std::string result;
+  for (int c = 0; (c = std::fgetc(from)) != EOF;)
+    result += static_cast<char>(c);
+  auto code = std::ferror(from) != 0 ? errno : 0;
+  std::fclose(from);
+  if (code != 0)
+    return cannot_read(name, std::generic_category().message(code));
+  return result;
+}
+
+} // namespace
 
 /// Returns a text that changes whenever somebody writes, replaces or renames a
 /// file, or changes who may read it.
@@ -21,6 +59,8 @@ std::string watched_files::version() const {
     struct stat found {};
     if (::stat(x.c_str(), &found) != 0)
       result += "none ";
+    else if (S_ISFIFO(found.st_mode))
+      result += fmt::format("pipe {} ", found.st_ino);
     else
       result += fmt::format("{} {} {}.{} ", found.st_ino, found.st_size,
                             found.st_ctim.tv_sec, found.st_ctim.tv_nsec);
@@ -48,23 +88,35 @@ watched_files::refresh(const std::function<result_of<done>()>& use) {
   return ok.error();
 }
 
+result_of<std::string> read_bytes(const std::string& name) {
+  struct stat found {};
+  if (::stat(name.c_str(), &found) != 0 || !S_ISFIFO(found.st_mode))
+    return read_to_end(name);
+  auto& pipes = pipes_of_process();
+  std::lock_guard guard{pipes.mutex};
+  std::pair key{name, found.st_ino};
+  if (auto i = pipes.contents.find(key); i != pipes.contents.end())
+    return i->second;
+  auto result = read_to_end(name);
+  if (result)
+    pipes.contents.emplace(key, *result);
+  return result;
+}
+
+std::string drained_pipe() {
+  auto& pipes = pipes_of_process();
+  std::lock_guard guard{pipes.mutex};
+  return pipes.contents.empty() ? "" : pipes.contents.begin()->first.first;
+}
+
 result_of<std::string> read_file(const std::string& name) {
-  errno = 0;
-  // With "e", programs that this process starts meanwhile do not inherit it.
-  auto* from = std::fopen(name.c_str(), "re");
-  std::string saved;
-  for (int c = 0; from != nullptr && (c = std::fgetc(from)) != EOF;)
-    saved += static_cast<char>(c);
-  auto code = errno;
-  if (from != nullptr)
-    std::fclose(from);
-  auto result = plain_text(saved);
-  if (!result.empty())
-    return result;
-  auto reason = code == 0 ? std::string{"it is empty"}
-                          : std::generic_category().message(code);
-  return failure{errc::invalid_argument,
-                 fmt::format("cannot read {}: {}", name, reason)};
+  auto saved = read_bytes(name);
+  if (!saved)
+    return saved;
+  auto result = plain_text(*saved);
+  if (result.empty())
+    return cannot_read(name, "it is empty");
+  return result;
 }
 
 } // namespace caf::raft

@@ -41,7 +41,15 @@ private:
   uint64_t refusals_ = 0;
 };
 
-/// Reads a whole text file, in whatever form an editor saved it (`plain_text`).
+/// Reads a whole file. A pipe gives its content only once, so later calls with its name
+/// return what the first one has read.
+/// @returns `invalid_argument` with the reason if it cannot be read.
+result_of<std::string> read_bytes(const std::string& name);
+
+/// Returns the name of a pipe that `read_bytes` has read; empty if there is none.
+std::string drained_pipe();
+
+/// As `read_bytes` for a text file, in whatever form an editor saved it (`plain_text`).
 /// @returns `invalid_argument` with the reason if it cannot be read or is empty.
 result_of<std::string> read_file(const std::string& name);
 
