@@ -252,6 +252,7 @@ void writer::append(raft::entries& xs, raft::wall_time now) {
     segment_bytes_ = 0;
     segment_.emplace(path_ / name_of("log", next_, now),
                      O_WRONLY | O_CREAT | O_EXCL | O_APPEND);
+    created_.insert(segment_->path());
     flush_directory(path_);
   }
   auto block = encode_block(cluster_, xs, now);
@@ -289,6 +290,18 @@ std::optional<std::filesystem::path> writer::lost_file() const {
       break;
   }
   return std::nullopt;
+}
+
+/// Readers take the last segment that begins before an entry. So one from a late copy, or
+/// from a former writer, can hide ours. The next opening continues what readers see.
+void writer::refuse_foreign_segments(const listing& found) {
+  auto known = std::exchange(created_, {});
+  for (auto& x : files_.segments)
+    known.insert(x.path);
+  for (auto& x : found.segments)
+    if (!known.contains(x.path))
+      throw std::runtime_error{"somebody else has added a part of the log to "
+                               + path_.string()};
 }
 
 void writer::read_back(raft::wall_time now) {
@@ -332,7 +345,9 @@ void writer::tidy(raft::wall_time now) {
     throw std::runtime_error{"files in " + path_.string()
                              + " were removed or replaced"};
   auto lost = lost_file();
-  files_ = list(path_);
+  auto found = list(path_);
+  refuse_foreign_segments(found);
+  files_ = std::move(found);
   if (lost && next_) {
     set_base_aside(*lost);
     return begin_anew(lost->string() + " was removed or shortened", now);

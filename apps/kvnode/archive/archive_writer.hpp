@@ -87,6 +87,7 @@ private:
   void append(raft::entries& xs, raft::wall_time now);
   void close_segment();
   std::optional<std::filesystem::path> lost_file() const;
+  void refuse_foreign_segments(const listing& found);
   void read_back(raft::wall_time now);
   void set_base_aside(const std::filesystem::path& base);
   void begin_anew(const std::string& reason, raft::wall_time now);
@@ -101,6 +102,8 @@ private:
   bool is_flushed_ = true;
   /// As of the last call of `tidy`.
   listing files_;
+  /// The segments that it has created since then.
+  std::set<std::filesystem::path> created_;
   raft::index_t next_;
   /// Set until the files that it has found at the opening are read back, or are not needed.
   std::optional<chain_check> check_;

@@ -51,6 +51,10 @@ void add_if_archive(std::vector<archived_cluster>& to,
   std::from_chars(name.data(), name.data() + name.size(), id.value, 16);
   if (name != to_string(id) || !is_directory(path))
     return;
+  // A link is no further archive.
+  if (std::ranges::any_of(to,
+                          [&](auto& x) { return equivalent(x.path, path); }))
+    return;
   if (auto files = archive::list(path);
       !files.bases.empty() || !files.segments.empty() || !files.gaps.empty())
     to.push_back({id, path, std::move(files)});

@@ -294,9 +294,36 @@ TEST_CASE_FIXTURE(archived_member, "skipped entries are archived empty") {
   CHECK(keys_at() == "ac");
 }
 
+TEST_CASE_FIXTURE(archived_member, "segments that come late hide no entries") {
+  put_each("ab");
+  restart();
+  put_each("c");
+  auto late = files().segments;
+  for (auto& x : late)
+    fs::rename(x.path, x.path.string() + ".part");
+  restart();
+  put_each("de");
+  SUBCASE("while the log has the entries") {
+  }
+  SUBCASE("after a snapshot") {
+    oldest = last() + 1;
+  }
+  for (auto& x : late)
+    fs::rename(x.path.string() + ".part", x.path);
+  REQUIRE(keys_at() == "abc");
+  for (auto* key : {"f", "g"}) {
+    now += 3s;
+    put_each(key);
+  }
+  CHECK(keys_at() == "abcdefg");
+}
+
 TEST_CASE_FIXTURE(archived_member, "clusters do not mix") {
   put_each("a");
   auto first = fs::path{home.path} / to_string(cluster);
+  auto link = fs::path{home.path} / "latest";
+  fs::create_directory_symlink(first, link);
+  CHECK(keys_at() == "a");
   ++cluster;
   restart();
   put_each("bc");
