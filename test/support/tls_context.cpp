@@ -8,6 +8,7 @@
 
 #include <doctest/doctest.h>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -323,13 +324,22 @@ TEST_CASE("a key from a pipe is kept while other files change") {
   REQUIRE(write(ends[1], texts.key.data(), texts.key.size())
           == std::ssize(texts.key));
   close(ends[1]);
-  stored.files.key = "/dev/fd/" + std::to_string(ends[0]);
+  auto& key = stored.files.key;
+  auto other_name = "/dev/fd/" + std::to_string(ends[0]);
+  std::filesystem::remove(key);
+  std::filesystem::create_symlink(other_name, key);
   auto context = tls_context::open(stored.files, tls_purpose::members).value();
-  CHECK(drained_pipe() == stored.files.key);
+  CHECK(drained_pipe() == key);
+  CHECK(read_bytes(other_name).value() == texts.key);
   CHECK(!context->refresh().value());
   stored.write(stored.files.authority, texts.authority + "\n");
   CHECK(context->refresh().value());
   close(ends[0]);
+  // Nobody writes to this one.
+  std::filesystem::remove(key);
+  REQUIRE(mkfifo(key.c_str(), 0600) == 0);
+  CHECK(!context->refresh().value());
+  CHECK(!context->refresh());
 }
 
 TEST_CASE("a certificate follows its files after a chdir") {

@@ -79,7 +79,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& xs) {
                                             : plan.piped_config;
       !pipe.empty()) {
     complain("cannot start again, since " + pipe
-             + " can be read only once. Start this member again yourself");
+             + " can be read only once. Start this member with a regular file "
+               "instead");
     exit_with_failure();
   }
   auto prefix = std::string{variable} + "=";

@@ -4,12 +4,15 @@
 
 #include <fmt/format.h>
 
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -17,10 +20,20 @@ namespace caf::raft {
 
 namespace {
 
+/// Device and inode, since a pipe may have several names.
+using pipe_id = std::pair<dev_t, ino_t>;
+
+std::optional<pipe_id> pipe_at(const std::string& name) {
+  struct stat found {};
+  if (::stat(name.c_str(), &found) != 0 || !S_ISFIFO(found.st_mode))
+    return std::nullopt;
+  return pipe_id{found.st_dev, found.st_ino};
+}
+
 struct drained_pipes {
   std::mutex mutex;
-  /// By name and inode.
-  std::map<std::pair<std::string, ino_t>, std::string> contents;
+  std::map<pipe_id, std::string> contents;
+  std::string last_name;
 };
 
 /// Never destroyed, so it works until the process exits.
@@ -49,6 +62,18 @@ result_of<std::string> read_to_end(const std::string& name) {
   return result;
 }
 
+/// Opening a new pipe could wait without end, and hold up the changes of other files.
+result_of<done> refuse_new_pipes(const std::vector<std::string>& names) {
+  auto& pipes = pipes_of_process();
+  for (auto& x : names)
+    if (auto id = pipe_at(x)) {
+      std::lock_guard guard{pipes.mutex};
+      if (!pipes.contents.contains(*id))
+        return cannot_read(x, "a pipe is read only at the start");
+    }
+  return done{};
+}
+
 } // namespace
 
 /// Returns a text that changes whenever somebody writes, replaces or renames a
@@ -75,7 +100,9 @@ watched_files::refresh(const std::function<result_of<done>()>& use) {
     refusals_ = 0;
     return false;
   }
-  auto ok = use();
+  auto ok = refuse_new_pipes(names_);
+  if (ok)
+    ok = use();
   if (ok) {
     used_ = present;
     refusals_ = 0;
@@ -89,24 +116,31 @@ watched_files::refresh(const std::function<result_of<done>()>& use) {
 }
 
 result_of<std::string> read_bytes(const std::string& name) {
-  struct stat found {};
-  if (::stat(name.c_str(), &found) != 0 || !S_ISFIFO(found.st_mode))
+  auto id = pipe_at(name);
+  if (!id)
     return read_to_end(name);
   auto& pipes = pipes_of_process();
   std::lock_guard guard{pipes.mutex};
-  std::pair key{name, found.st_ino};
-  if (auto i = pipes.contents.find(key); i != pipes.contents.end())
+  if (auto i = pipes.contents.find(*id); i != pipes.contents.end())
     return i->second;
+  // Stays open, so that no later pipe gets this inode.
+  auto fd = ::open(name.c_str(), O_PATH | O_CLOEXEC);
+  if (fd < 0)
+    return cannot_read(name, std::generic_category().message(errno));
   auto result = read_to_end(name);
-  if (result)
-    pipes.contents.emplace(key, *result);
+  if (!result) {
+    ::close(fd);
+    return result;
+  }
+  pipes.contents.emplace(*id, *result);
+  pipes.last_name = name;
   return result;
 }
 
 std::string drained_pipe() {
   auto& pipes = pipes_of_process();
   std::lock_guard guard{pipes.mutex};
-  return pipes.contents.empty() ? "" : pipes.contents.begin()->first.first;
+  return pipes.last_name;
 }
 
 result_of<std::string> read_file(const std::string& name) {

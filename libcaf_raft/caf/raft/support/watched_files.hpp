@@ -41,7 +41,7 @@ private:
   uint64_t refusals_ = 0;
 };
 
-/// Reads a whole file. A pipe gives its content only once, so later calls with its name
+/// Reads a whole file. A pipe gives its content only once, so later calls for it
 /// return what the first one has read.
 /// @returns `invalid_argument` with the reason if it cannot be read.
 result_of<std::string> read_bytes(const std::string& name);
