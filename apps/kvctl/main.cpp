@@ -59,6 +59,19 @@ const char* variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+/// From the options, or else from the variables.
+auto tls_files_of(const options& opts) {
+  auto files = opts.tls;
+  if (files.authority.empty())
+    files.authority = variable("KVCTL_TLS_CA");
+  // A certificate and its key come from the same place.
+  if (files.certificate.empty() && files.key.empty()) {
+    files.certificate = variable("KVCTL_TLS_CERT");
+    files.key = variable("KVCTL_TLS_KEY");
+  }
+  return files;
+}
+
 /// Reads the token and the certificates.
 /// @returns What is wrong with them; empty if nothing is.
 std::string open_credentials(const options& opts, credentials& to) {
@@ -75,15 +88,7 @@ std::string open_credentials(const options& opts, credentials& to) {
     return "the token has more than one line";
   if (std::ranges::none_of(opts.endpoints, &endpoint::has_tls))
     return {};
-  auto files = opts.tls;
-  if (files.authority.empty())
-    files.authority = variable("KVCTL_TLS_CA");
-  // A certificate and its key come from the same place.
-  if (files.certificate.empty() && files.key.empty()) {
-    files.certificate = variable("KVCTL_TLS_CERT");
-    files.key = variable("KVCTL_TLS_KEY");
-  }
-  auto opened = open_tls(files);
+  auto opened = open_tls(tls_files_of(opts));
   if (auto* problem = std::get_if<std::string>(&opened))
     return *problem;
   to.tls = std::get<tls_context>(opened);
@@ -128,7 +133,7 @@ command_result run(const invocation& x) {
   if (auto problem = open_credentials(x.opts, me); !problem.empty())
     return {outcome::invalid, problem};
   auto env = make_environment(me);
-  auto& tls = x.opts.tls;
+  auto tls = tls_files_of(x.opts);
   env.has_drained_stdin = std::ranges::any_of(
     std::vector{x.opts.token_file, tls.authority, tls.certificate, tls.key},
     is_piped_stdin);

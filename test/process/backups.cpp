@@ -199,6 +199,9 @@ TEST_CASE("kvctl, curl and etcdctl get the same backup, with TLS and tokens") {
   CHECK(home.run(piped + "get ballast0") == 0);
   for (auto* reader : {"put empty -", "import -", "import /dev/stdin"})
     CHECK(home.run(piped + reader) == 2);
+  CHECK(home.run("cat certs/ca.crt | KVCTL_TLS_CA=/dev/stdin kvctl --endpoints "
+                 + url + " --token-file ops.token put empty -")
+        == 2);
   std::vector lines{ours + " backup file", ours + " backup - >file"};
   if (installed("/usr/bin/curl"))
     for (auto& target : {url + "/backup", url + "/_api/backup"})
