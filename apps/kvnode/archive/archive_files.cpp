@@ -341,4 +341,23 @@ bool has_entries_after_damage(const listing& of, raft::cluster_id cluster) {
   return false;
 }
 
+listing without_covered_segments(listing xs, raft::cluster_id cluster) {
+  raft::index_t reached;
+  auto is_covered = [&](const file& x) {
+    try {
+      listing alone{{}, {x}, {}};
+      auto last = last_index(alone, cluster);
+      reached = std::max(reached, last);
+      return last < reached && !has_entries_after_damage(alone, cluster);
+    } catch (const std::runtime_error&) {
+      // The reader that needs this segment reports the error.
+      return false;
+    }
+  };
+  for (auto& x : std::exchange(xs.segments, {}))
+    if (!is_covered(x))
+      xs.segments.push_back(std::move(x));
+  return xs;
+}
+
 } // namespace kvnode::archive

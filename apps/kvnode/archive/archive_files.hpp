@@ -115,4 +115,8 @@ uint64_t unread_bytes(const listing& of, raft::cluster_id cluster);
 /// not just unfinished.
 bool has_entries_after_damage(const listing& of, raft::cluster_id cluster);
 
+/// Leaves out each segment that ends before an earlier one does, as after two archives were
+/// copied into one. It would hide the rest of that one. Reads all segments.
+listing without_covered_segments(listing xs, raft::cluster_id cluster);
+
 } // namespace kvnode::archive

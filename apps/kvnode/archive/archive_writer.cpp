@@ -250,7 +250,12 @@ void writer::append(raft::entries& xs, raft::wall_time now) {
         x = raft::entry::make(x.index(), x.term(), raft::entry_kind::noop, {});
   if (!segment_) {
     segment_bytes_ = 0;
-    segment_.emplace(path_ / name_of("log", next_, now),
+    // It must come after an empty one that a clock which was ahead has named.
+    auto time = now;
+    if (auto& all = files_.segments; !all.empty() && all.back().index == next_)
+      time = std::max<raft::wall_time>(now,
+                                       all.back().time + raft::timespan{1});
+    segment_.emplace(path_ / name_of("log", next_, time),
                      O_WRONLY | O_CREAT | O_EXCL | O_APPEND);
     created_.insert(segment_->path());
     flush_directory(path_);

@@ -23,6 +23,7 @@ struct archive_tour {
   void show(archived_cluster from) {
     constexpr int most_attempts = 5;
     for (int i = 0; i < most_attempts; ++i) {
+      from.files = archive::without_covered_segments(from.files, from.id);
       try {
         return show_once(from);
       } catch (const std::runtime_error&) {

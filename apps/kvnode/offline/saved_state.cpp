@@ -44,12 +44,23 @@ backup_file::summary read_backup(const std::filesystem::path& path,
   return result;
 }
 
-void add_if_archive(std::vector<archived_cluster>& to,
-                    const std::filesystem::path& path) {
-  auto name = weakly_canonical(path).filename().string();
+std::optional<raft::cluster_id>
+cluster_named(const std::filesystem::path& path) {
+  auto name = path.filename().string();
   raft::cluster_id id;
   std::from_chars(name.data(), name.data() + name.size(), id.value, 16);
-  if (name != to_string(id) || !is_directory(path))
+  return name == to_string(id) ? std::optional{id} : std::nullopt;
+}
+
+void add_if_archive(std::vector<archived_cluster>& to,
+                    const std::filesystem::path& path) {
+  // A link may have the name of the cluster, or lead to it.
+  auto id = cluster_named(path);
+  if (id && is_symlink(path) && !exists(path))
+    throw std::runtime_error{path.string() + " is a link that leads nowhere"};
+  if (!id)
+    id = cluster_named(weakly_canonical(path));
+  if (!id || !is_directory(path))
     return;
   // A link is no further archive.
   if (std::ranges::any_of(to,
@@ -57,7 +68,7 @@ void add_if_archive(std::vector<archived_cluster>& to,
     return;
   if (auto files = archive::list(path);
       !files.bases.empty() || !files.segments.empty() || !files.gaps.empty())
-    to.push_back({id, path, std::move(files)});
+    to.push_back({*id, path, std::move(files)});
 }
 
 /// Finds where an archive passes a time. The leaders' times count most. The others come from the
@@ -165,9 +176,10 @@ replayed_store replay(const archived_cluster& from, raft::index_t until,
                                 damage, until.value));
 }
 
-saved_state load_archive(const archived_cluster& from,
+saved_state load_archive(archived_cluster from,
                          const std::optional<moment>& until,
                          const std::string& scratch) {
+  from.files = archive::without_covered_segments(from.files, from.id);
   saved_state result;
   result.source = from.id;
   result.known_index = std::max(archive::last_index(from.files, from.id),

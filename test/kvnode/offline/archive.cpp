@@ -310,12 +310,36 @@ TEST_CASE_FIXTURE(archived_member, "segments that come late hide no entries") {
   }
   for (auto& x : late)
     fs::rename(x.path.string() + ".part", x.path);
-  REQUIRE(keys_at() == "abc");
+  CHECK(keys_at() == "abcde");
   for (auto* key : {"f", "g"}) {
     now += 3s;
     put_each(key);
   }
   CHECK(keys_at() == "abcdefg");
+  // So the next writer and the rules for removals see all entries, too.
+  CHECK(archive::last_index(files(), cluster) == last());
+}
+
+TEST_CASE_FIXTURE(archived_member,
+                  "a segment follows an empty one of any time") {
+  put_each("a");
+  auto first = files().segments.at(0).path;
+  REQUIRE(std::ofstream{
+    first.replace_filename(archive::name_of("log", last() + 1, now + 1h))});
+  restart();
+  put_each("bc");
+  CHECK(archive::last_index(files(), cluster) == last());
+}
+
+TEST_CASE_FIXTURE(archived_member, "the folder of a cluster may be a link") {
+  put_each("a");
+  auto link = fs::path{home.path} / to_string(cluster);
+  auto moved = fs::path{home.path} / "elsewhere";
+  fs::rename(link, moved);
+  fs::create_directory_symlink(moved, link);
+  CHECK(keys_at() == "a");
+  fs::remove_all(moved);
+  CHECK(text(keys_at()) == Contains{"leads nowhere"});
 }
 
 TEST_CASE_FIXTURE(archived_member, "clusters do not mix") {
