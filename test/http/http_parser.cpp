@@ -24,6 +24,8 @@ std::string describe(const http_request& x) {
     result += fmt::format(" if-match {}", *x.if_match);
   if (x.if_none_match)
     result += fmt::format(" if-none-match {}", *x.if_none_match);
+  if (x.authorization)
+    result += fmt::format(" as {}", *x.authorization);
   if (x.is_partial)
     result += " partial";
   if (!x.keep_alive)
@@ -126,6 +128,16 @@ TEST_CASE("HTTP/1.0 closes the connection unless it asks for keep-alive") {
         == requests{"GET / [] close 1.0"});
   CHECK(parse("GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n").requests
         == requests{"GET / [] 1.0"});
+}
+
+TEST_CASE("a token may come as metadata of etcd's gateway") {
+  auto with = [](const std::string& lines) {
+    return parse("GET / HTTP/1.1\r\nHost: x\r\n" + lines + "\r\n\r\n").requests;
+  };
+  for (auto* lines :
+       {"Grpc-Metadata-Token: a", "grpc-metadata-authorization: a",
+        "Authorization: a\r\nGrpc-Metadata-Token: b"})
+    CHECK(with(lines) == requests{"GET / [] as a"});
 }
 
 TEST_CASE("unknown methods are parsed") {

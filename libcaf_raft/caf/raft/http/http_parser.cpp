@@ -119,6 +119,8 @@ public:
       else
         take(x.name(), view(x.value()));
     }
+    if (!authorization)
+      authorization = gateway_token;
     // HTTP/1.0 has no chunks, so the framing cannot be trusted (RFC 9112, 6.1).
     if (from.version() == 10 && transfer_encoding)
       keep_alive = false;
@@ -131,6 +133,8 @@ public:
   std::optional<std::string_view> if_none_match;
   std::optional<std::string_view> accept;
   std::optional<std::string_view> authorization;
+  /// Clients of etcd's gateway may send this instead of `authorization`.
+  std::optional<std::string_view> gateway_token;
   std::optional<std::string_view> origin;
   std::optional<std::string_view> last_event_id;
   std::optional<std::string_view> idempotency_key;
@@ -156,6 +160,9 @@ private:
       is_cross_origin = value != "same-origin" && value != "none";
     else if (boost::beast::iequals(name, "Idempotency-Key"))
       add(idempotency_key, value);
+    else if (boost::beast::iequals(name, "Grpc-Metadata-Token")
+             || boost::beast::iequals(name, "Grpc-Metadata-Authorization"))
+      gateway_token = value;
   }
 
   void take(http::field name, std::string_view value) {
