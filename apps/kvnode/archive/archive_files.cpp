@@ -115,6 +115,35 @@ uint64_t read_segment(const file& segment, raft::cluster_id cluster,
   return result;
 }
 
+/// Returns the first entry of the last block that begins within the `unread` bytes at the end
+/// of a segment; zero if there is none.
+raft::index_t last_block_in_end(const file& segment, raft::cluster_id cluster,
+                                uint64_t unread) {
+  open_file from{segment.path, O_RDONLY};
+  raft::index_t result;
+  raft::bytes piece;
+  block_header head{};
+  constexpr uint64_t piece_size = 64 << 10;
+  auto* window = reinterpret_cast<std::byte*>(&head);
+  // Blocks begin at multiples of this size.
+  constexpr size_t step = sizeof(block_header::number);
+  // Only up to the listed size: a running member may have appended since.
+  for (uint64_t done = 0; unread > 0 && done < segment.size;) {
+    piece.resize(std::min(piece_size, segment.size - done));
+    if (!from.read(piece))
+      break;
+    for (size_t i = 0; i + step <= piece.size(); i += step) {
+      std::memmove(window, window + step, sizeof(head) - step);
+      std::memcpy(window + sizeof(head) - step, &piece[i], step);
+      if (done + i + step > segment.size - unread + sizeof(head)
+          && head.is_intact(cluster))
+        result = std::max(result, raft::index_t{head.first.value()});
+    }
+    done += piece.size();
+  }
+  return result;
+}
+
 /// Finds the leader's time of each entry, if that leader has put it into the log.
 class leaders_clock {
 public:
@@ -313,32 +342,17 @@ uint64_t unread_bytes(const listing& of, raft::cluster_id cluster) {
 }
 
 bool has_entries_after_damage(const listing& of, raft::cluster_id cluster) {
-  auto unread = unread_bytes(of, cluster);
-  if (unread == 0 || ends_with_gap(of))
-    return false;
-  // Only up to the listed size: a running member may have appended since.
-  auto& last = of.segments.back();
-  open_file from{last.path, O_RDONLY};
-  raft::bytes piece;
-  block_header head{};
-  constexpr uint64_t piece_size = 64 << 10;
-  auto* window = reinterpret_cast<std::byte*>(&head);
-  // Blocks begin at multiples of this size.
-  constexpr size_t step = sizeof(block_header::number);
-  for (uint64_t done = 0; done < last.size;) {
-    piece.resize(std::min(piece_size, last.size - done));
-    if (!from.read(piece))
-      return false;
-    for (size_t i = 0; i + step <= piece.size(); i += step) {
-      std::memmove(window, window + step, sizeof(head) - step);
-      std::memcpy(window + sizeof(head) - step, &piece[i], step);
-      if (done + i + step > last.size - unread + sizeof(head)
-          && head.is_intact(cluster))
-        return true;
+  auto later = of.after_damage;
+  if (auto unread = unread_bytes(of, cluster); unread > 0)
+    try {
+      later = std::max(later,
+                       last_block_in_end(of.segments.back(), cluster, unread));
+    } catch (const std::system_error& x) {
+      // The writer has answered a bad sector with that gap.
+      if (!ends_with_gap(of) || x.code() != std::errc::io_error)
+        throw;
     }
-    done += piece.size();
-  }
-  return false;
+  return later && later > last_index(of, cluster);
 }
 
 listing without_covered_segments(listing xs, raft::cluster_id cluster) {
@@ -348,7 +362,12 @@ listing without_covered_segments(listing xs, raft::cluster_id cluster) {
       listing alone{{}, {x}, {}};
       auto last = last_index(alone, cluster);
       reached = std::max(reached, last);
-      return last < reached && !has_entries_after_damage(alone, cluster);
+      if (last == reached)
+        return false;
+      xs.after_damage
+        = std::max(xs.after_damage,
+                   last_block_in_end(x, cluster, unread_bytes(alone, cluster)));
+      return true;
     } catch (const std::runtime_error&) {
       // The reader that needs this segment reports the error.
       return false;

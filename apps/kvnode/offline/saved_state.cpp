@@ -55,7 +55,7 @@ cluster_named(const std::filesystem::path& path) {
 void add_if_archive(std::vector<archived_cluster>& to,
                     const std::filesystem::path& path) {
   // A link may have the name of the cluster, or lead to it.
-  auto id = cluster_named(path);
+  auto id = cluster_named(path.has_filename() ? path : path.parent_path());
   if (id && is_symlink(path) && !exists(path))
     throw std::runtime_error{path.string() + " is a link that leads nowhere"};
   if (!id)

@@ -331,6 +331,38 @@ TEST_CASE_FIXTURE(archived_member,
   CHECK(archive::last_index(files(), cluster) == last());
 }
 
+TEST_CASE("merged archives give all entries, or name the damage") {
+  // One archive has the entries 2 to `good`. The other one has 4 to 9, but 5 is damaged.
+  for (size_t good = 3; good <= 9; ++good)
+    for (auto has_gap : {false, true}) {
+      CAPTURE(good);
+      CAPTURE(has_gap);
+      archived_member x;
+      auto keys = std::string{"abcdefgh"};
+      x.put_each(keys.substr(0, good - 1));
+      for (auto i = good - 1; i < keys.size(); ++i)
+        x.put(keys.substr(i, 1));
+      auto folder = fs::path{x.home.path} / to_string(x.cluster);
+      std::string other;
+      for (size_t i = 4; i <= 9; ++i) {
+        auto block = archive::encode_block(x.cluster, {x.log[i - 1]}, x.now);
+        other += raft::as_text(block);
+        if (i == 5)
+          other[other.size() - block.size()] ^= 1;
+      }
+      std::ofstream{folder / archive::name_of("log", index_t{4}, x.now)}
+        << other;
+      if (has_gap)
+        REQUIRE(
+          std::ofstream{folder / archive::name_of("gap", index_t{4}, x.now)});
+      auto readable = std::max<size_t>(good, 4);
+      CHECK(x.keys_at(index_t{readable}) == keys.substr(0, readable - 1));
+      CHECK(text(x.keys_at())
+            == Contains{
+              text(good == 9 ? keys : fmt::format("--until {}", readable))});
+    }
+}
+
 TEST_CASE_FIXTURE(archived_member, "the folder of a cluster may be a link") {
   put_each("a");
   auto link = fs::path{home.path} / to_string(cluster);
@@ -338,6 +370,7 @@ TEST_CASE_FIXTURE(archived_member, "the folder of a cluster may be a link") {
   fs::rename(link, moved);
   fs::create_directory_symlink(moved, link);
   CHECK(keys_at() == "a");
+  CHECK(find_archives(link / "").size() == 1);
   fs::remove_all(moved);
   CHECK(text(keys_at()) == Contains{"leads nowhere"});
 }
