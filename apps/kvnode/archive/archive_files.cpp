@@ -352,7 +352,8 @@ bool has_entries_after_damage(const listing& of, raft::cluster_id cluster) {
       if (!ends_with_gap(of) || x.code() != std::errc::io_error)
         throw;
     }
-  return later && later > last_index(of, cluster);
+  auto in_base = of.bases.empty() ? raft::index_t{} : of.bases.back().index;
+  return later > in_base && later > last_index(of, cluster);
 }
 
 listing without_covered_segments(listing xs, raft::cluster_id cluster) {
@@ -362,12 +363,10 @@ listing without_covered_segments(listing xs, raft::cluster_id cluster) {
       listing alone{{}, {x}, {}};
       auto last = last_index(alone, cluster);
       reached = std::max(reached, last);
-      if (last == reached)
-        return false;
       xs.after_damage
         = std::max(xs.after_damage,
                    last_block_in_end(x, cluster, unread_bytes(alone, cluster)));
-      return true;
+      return last < reached;
     } catch (const std::runtime_error&) {
       // The reader that needs this segment reports the error.
       return false;

@@ -37,7 +37,7 @@ struct listing {
   std::vector<file> segments;
   /// Empty files: entries up to `index` are missing, and the log goes on after it.
   std::vector<file> gaps;
-  /// An entry that follows damage in a segment which `without_covered_segments` has left out.
+  /// The newest entry that `without_covered_segments` has found behind damage.
   raft::index_t after_damage{};
 
   uint64_t bytes() const;
@@ -113,8 +113,8 @@ raft::index_t last_index(const listing& of, raft::cluster_id cluster);
 /// Returns how many bytes follow the last intact entry of the last segment.
 uint64_t unread_bytes(const listing& of, raft::cluster_id cluster);
 
-/// Returns whether a block with entries beyond `last_index` begins within those bytes, or
-/// in a segment that was left out. Then the end is damaged, and not just unfinished.
+/// Returns whether a block within those bytes, or `after_damage`, is beyond `last_index` and
+/// the newest base. Then the end is damaged, and not just unfinished.
 bool has_entries_after_damage(const listing& of, raft::cluster_id cluster);
 
 /// Leaves out each segment that ends before an earlier one does, as after two archives were

@@ -363,6 +363,22 @@ TEST_CASE("merged archives give all entries, or name the damage") {
     }
 }
 
+TEST_CASE_FIXTURE(archived_member,
+                  "damage counts until all after it is replaced") {
+  put_each("a");
+  auto first_block = files().segments.at(0).size;
+  put_each("bcd");
+  auto segment = files().segments.at(0).path;
+  flip_bit(segment, first_block);
+  std::ofstream{
+    segment.replace_filename(archive::name_of("log", index_t{3}, now))}
+    << raft::as_text(archive::encode_block(cluster, {log[2]}, now));
+  CHECK(text(keys_at()) == Contains{"--until 3"});
+  write_base(segment.replace_filename(archive::name_of("base", last(), now)),
+             cluster, last(), bytes_of(store.store()));
+  CHECK(keys_at() == "abcd");
+}
+
 TEST_CASE_FIXTURE(archived_member, "the folder of a cluster may be a link") {
   put_each("a");
   auto link = fs::path{home.path} / to_string(cluster);
