@@ -35,7 +35,7 @@ struct environment {
   std::function<std::optional<std::string>()> read_stdin;
   /// The same input, to read it line by line.
   std::istream* input = nullptr;
-  /// Whether a token, a certificate or a key has come from stdin, so that nothing is left.
+  /// Whether stdin was already read for a token, a certificate or a key.
   bool has_drained_stdin = false;
   /// Takes over the signals. Call it before the first request.
   std::function<process_control&()> take_signals;

@@ -152,7 +152,7 @@ public:
     if (!status_)
       return {};
     if (auto left = processes(); is_interrupted_ && !left.empty()) {
-      // If this thread waits for the reader of stderr, nobody renews the lease.
+      // This thread also renews the lease, so it must not block on stderr.
       pollfd out{STDERR_FILENO, POLLOUT, 0};
       if (::poll(&out, 1, 0) == 1 && !std::exchange(has_told_, true))
         std::fprintf(stderr,

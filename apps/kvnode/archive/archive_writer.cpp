@@ -250,7 +250,7 @@ void writer::append(raft::entries& xs, raft::wall_time now) {
         x = raft::entry::make(x.index(), x.term(), raft::entry_kind::noop, {});
   if (!segment_) {
     segment_bytes_ = 0;
-    // It must come after an empty one that a clock which was ahead has named.
+    // An empty segment with this index may have a later time. Ours must sort after it.
     auto time = now;
     if (auto& all = files_.segments; !all.empty() && all.back().index == next_)
       time = std::max<raft::wall_time>(now,

@@ -62,7 +62,7 @@ void add_if_archive(std::vector<archived_cluster>& to,
     id = cluster_named(weakly_canonical(path));
   if (!id || !is_directory(path))
     return;
-  // A link is no further archive.
+  // Skip a link to an archive that is already in the list.
   if (std::ranges::any_of(to,
                           [&](auto& x) { return equivalent(x.path, path); }))
     return;

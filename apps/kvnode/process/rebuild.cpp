@@ -38,7 +38,7 @@ struct restart_plan {
   bool repairs = false;
   std::string program;
   std::vector<std::string> args;
-  /// A `--config` that is no regular file. Read again, it would be empty.
+  /// The file of `--config` if it can be read only once.
   std::string piped_config;
   /// The signal for the end of the parent process. Only one thread has it.
   int orphan_signal = 0;
