@@ -78,15 +78,22 @@ size_t decoded_size(std::string_view text) {
   return std::min(text.find('='), text.size()) * 3 / 4;
 }
 
-std::string list_heading() {
-  return fmt::format("{:>10}  {:>10}  {}\n", "VERSION", "BYTES", "KEY");
+/// No version is above the revision, which is the same for all pages.
+size_t version_width(const json& page) {
+  return std::max<size_t>(
+    10, fmt::formatted_size("{}", page.value("revision", uint64_t{0})));
+}
+
+std::string list_heading(const json& page) {
+  return fmt::format("{:>{}}  {:>10}  {}\n", "VERSION", version_width(page),
+                     "BYTES", "KEY");
 }
 
 std::string list_rows(const json& page) {
   std::string result;
   for (auto& x : page.at("items"))
-    result += fmt::format("{:>10}  {:>10}  {}\n",
-                          x.at("version").get<uint64_t>(),
+    result += fmt::format("{:>{}}  {:>10}  {}\n",
+                          x.at("version").get<uint64_t>(), version_width(page),
                           decoded_size(x.at("value").get<std::string>()),
                           escaped(key_of(x)));
   return result;
@@ -110,7 +117,6 @@ std::string json_lines(const json& items) {
 
 command_result list_keys(listing wanted, options opts, const environment& env) {
   auto* rows_of = wanted.with_values ? &value_rows : &list_rows;
-  auto heading = wanted.with_values ? "" : list_heading();
   std::string start;
   for (auto left = wanted.limit;;) {
     auto found = call(page_request(wanted, start, left), opts, env,
@@ -125,8 +131,9 @@ command_result list_keys(listing wanted, options opts, const environment& env) {
     auto& items = page.at("items");
     for (auto& x : items)
       x["encoding"] = "base64";
-    if (!env.print(opts.json ? json_lines(items)
-                             : std::exchange(heading, {}) + rows_of(page)))
+    auto heading = start.empty() && !wanted.with_values ? list_heading(page)
+                                                        : "";
+    if (!env.print(opts.json ? json_lines(items) : heading + rows_of(page)))
       return {outcome::not_done};
     auto next = next_of(page);
     if (!next || (wanted.limit != 0 && items.size() >= left))

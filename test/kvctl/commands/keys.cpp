@@ -160,3 +160,13 @@ TEST_CASE("a page of keys becomes a row for each") {
            "         7           0  a\\x1b\n"
            "        12           4  \\xff\n");
 }
+
+TEST_CASE("the columns of a list fit the long versions after a restore") {
+  auto page = success(R"({"revision":100000000002,"next":null,"items":[
+    {"key":"a","value":"","version":7},
+    {"key":"b","value":"","version":100000000001}]})");
+  CHECK(printed_by({"list"}, {page})
+        == "     VERSION       BYTES  KEY\n"
+           "           7           0  a\n"
+           "100000000001           0  b\n");
+}
