@@ -50,9 +50,8 @@ backup_directory::time_in(const std::string& name) const {
   return name_at(result) == name ? std::optional{result} : std::nullopt;
 }
 
-std::vector<std::string> backup_directory::names() const {
+std::vector<std::string> backup_directory::names(std::error_code& error) const {
   std::vector<std::string> result;
-  std::error_code error;
   for (std::filesystem::directory_iterator i{path_, error};
        !error && i != end(i); i.increment(error))
     result.push_back(i->path().filename());
@@ -60,9 +59,10 @@ std::vector<std::string> backup_directory::names() const {
 }
 
 std::vector<raft::wall_time>
-backup_directory::newest_first(raft::wall_time now) const {
+backup_directory::newest_first(raft::wall_time now,
+                               std::error_code& error) const {
   std::vector<raft::wall_time> result;
-  for (auto& x : names())
+  for (auto& x : names(error))
     if (auto time = time_in(x))
       result.push_back(*time);
   sort_newest_first(result, now);
@@ -71,7 +71,8 @@ backup_directory::newest_first(raft::wall_time now) const {
 
 std::optional<saved_backup>
 backup_directory::newest(raft::wall_time now) const {
-  for (auto time : newest_first(now)) {
+  std::error_code ignored;
+  for (auto time : newest_first(now, ignored)) {
     try {
       auto path = path_at(time);
       return saved_backup{path, time, backup_file::read_summary(path).revision,
@@ -90,7 +91,7 @@ void backup_directory::prepare() const {
     throw std::system_error{error, "cannot create " + path_};
   }
   std::error_code ignored;
-  for (auto& x : names())
+  for (auto& x : names(ignored))
     if (auto mark = x.find(caf::raft::in_backup::new_file::partial_mark);
         mark != x.npos && time_in(x.substr(0, mark)))
       std::filesystem::remove(std::filesystem::path{path_} / x, ignored);
@@ -98,7 +99,8 @@ void backup_directory::prepare() const {
 
 bool backup_directory::has_intact_surplus(raft::wall_time now,
                                           size_t keep) const {
-  auto times = newest_first(now);
+  std::error_code ignored;
+  auto times = newest_first(now, ignored);
   if (times.size() <= keep)
     return false;
   try {
@@ -111,8 +113,8 @@ bool backup_directory::has_intact_surplus(raft::wall_time now,
 
 std::error_code backup_directory::remove_old(raft::wall_time last,
                                              size_t keep) const {
-  auto times = newest_first(last);
   std::error_code result;
+  auto times = newest_first(last, result);
   for (auto i = keep; i < times.size(); ++i)
     if (std::error_code error;
         !std::filesystem::remove(path_at(times[i]), error) && error)

@@ -31,7 +31,7 @@ public:
 
   /// Removes all but the `keep` newest backups.
   /// @param last The time of the backup that was just made.
-  /// @returns One of the errors, if any.
+  /// @returns One of the errors in listing or removing files, if any.
   std::error_code remove_old(raft::wall_time last, size_t keep) const;
 
   /// Whether there are more than `keep` backups, and the newest one is intact.
@@ -40,8 +40,9 @@ public:
 private:
   std::string name_at(raft::wall_time time) const;
   std::optional<raft::wall_time> time_in(const std::string& name) const;
-  std::vector<std::string> names() const;
-  std::vector<raft::wall_time> newest_first(raft::wall_time now) const;
+  std::vector<std::string> names(std::error_code& error) const;
+  std::vector<raft::wall_time> newest_first(raft::wall_time now,
+                                            std::error_code& error) const;
 
   std::string path_;
   /// The part of a name after the time.

@@ -93,6 +93,12 @@ TEST_CASE("a member removes only its own oldest backups") {
     CHECK_MESSAGE(!fs::exists(path), path);
 }
 
+TEST_CASE("a directory that cannot be listed does not pass for a tidy one") {
+  directory_fixture x;
+  fs::remove_all(x.home);
+  CHECK(x.of(1, 1).remove_old(noon, 2));
+}
+
 TEST_CASE("a member finds its newest backup after a restart") {
   directory_fixture x;
   auto own = x.of(1, 1);
