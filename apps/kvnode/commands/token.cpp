@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <system_error>
@@ -55,6 +56,9 @@ void append_durably(const std::string& name, std::string_view text) {
 
 /// Appends a line to a file of tokens, which need not exist.
 void add_line(const std::string& file, std::string line) {
+  // Reading a pipe or a terminal would wait for input.
+  if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored))
+    return append_durably(file, line);
   if (is_utf16(file))
     throw std::runtime_error{file + " is UTF-16. Save it as UTF-8 before"};
   if (auto text = raft::read_file(file)) {

@@ -179,6 +179,18 @@ TEST_CASE("a token is added on a line of its own") {
   CHECK_THROWS(run({"token", "b", "--add", other.name()}));
 }
 
+TEST_CASE("the line of a token can go to a pipe") {
+  std::array<int, 2> ends{};
+  REQUIRE(::pipe(ends.data()) == 0);
+  auto name = [&](size_t i) { return "/dev/fd/" + std::to_string(ends.at(i)); };
+  run({"token", "a", "--add", name(1)});
+  ::close(ends[1]);
+  std::string line;
+  std::getline(std::ifstream{name(0)}, line);
+  ::close(ends[0]);
+  CHECK(line.starts_with("a read "));
+}
+
 TEST_CASE("no token is added after a line that may be cut off") {
   auto text = "a write " + std::string(64, '0') + " bil";
   temporary_file file{text};
