@@ -87,6 +87,8 @@ struct translation {
       case pb::RequestOp::kRequestDeleteRange:
         return of(x.request_delete_range());
       case pb::RequestOp::kRequestTxn:
+        // As in etcd, its comparisons are linearizable whatever its ranges are.
+        ++other_reads;
         return of(x.request_txn());
       default:
         return refuse(error_of(store_error::key_not_found).text);

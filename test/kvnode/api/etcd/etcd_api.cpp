@@ -217,6 +217,21 @@ TEST_CASE_FIXTURE(api_fixture,
            "200 {@2}"}});
 }
 
+TEST_CASE_FIXTURE(api_fixture, "a nested transaction is never serializable") {
+  direct_store lagging;
+  own_copy = &lagging;
+  post("kv/put", R"({"key":"Yg=="})");
+  auto is_local = [&](const std::string& parts) {
+    auto answer = post("kv/txn", R"({"success":[)" + parts + "]}");
+    REQUIRE(answer.starts_with("200 "));
+    return answer.starts_with("200 {@1");
+  };
+  std::string read = R"({"request_range":{"key":"YQ==","serializable":true}})";
+  CHECK(is_local(read));
+  CHECK(!is_local(R"({"request_txn":{"success":[)" + read + "]}}"));
+  CHECK(!is_local(read + R"(,{"request_txn":{}})"));
+}
+
 TEST_CASE_FIXTURE(api_fixture, "a call waits for the switch of the store") {
   history->is_switched = false;
   CHECK(post("kv/put", R"({"key":"YQ=="})") == "0 ");
