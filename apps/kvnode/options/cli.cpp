@@ -96,7 +96,7 @@ option_rows http_rows(options& to) {
      "Maximum size of a value; use the same for all members"},
     {"--max-txn-ops", number_between(to.max_parts, 1, 65'536),
      "Maximum number of comparisons, or parts in a branch, of a transaction; "
-     "more than 128 only by etcd's API"},
+     "more than 1000 only by etcd's API"},
     {"--max-streams", number_between(to.max_streams, 1, 1'000'000),
      "How many calls one connection of HTTP/2 may have open"},
     {"--shutdown-delay", time_between(to.shutdown_delay, 0ms, one_day),
