@@ -80,10 +80,10 @@ bool ends_with_gap(const listing& xs) {
 /// Gives the entries of a segment up to any damage, while `each` returns true.
 /// @param is_last In other segments, a bad sector counts as damage. In the last one it
 ///                throws, since it would pass for the end of the archive.
-/// @returns The size of the blocks that it has given completely.
+/// @returns What follows the blocks that it has given completely.
 template <class F>
-uint64_t read_segment(const file& segment, raft::cluster_id cluster,
-                      bool is_last, F each) {
+unread_end read_segment(const file& segment, raft::cluster_id cluster,
+                        bool is_last, F each) {
   open_file from{segment.path, O_RDONLY};
   auto read = [&](std::span<std::byte> to) {
     try {
@@ -95,7 +95,7 @@ uint64_t read_segment(const file& segment, raft::cluster_id cluster,
     }
   };
   auto index = segment.index;
-  uint64_t result = 0;
+  unread_end result{segment.path, index, segment.size};
   block_header head{};
   while (read(std::as_writable_bytes(std::span{&head, 1}))
          && head.is_intact(cluster) && head.first == index.value
@@ -110,7 +110,9 @@ uint64_t read_segment(const file& segment, raft::cluster_id cluster,
         return result;
       rest = rest.subspan(size);
     }
-    result += sizeof(head) + head.size;
+    result.first = index;
+    // A running member may have appended since the listing.
+    result.bytes -= std::min<uint64_t>(result.bytes, sizeof(head) + head.size);
   }
   return result;
 }
@@ -142,6 +144,33 @@ raft::index_t last_block_in_end(const file& segment, raft::cluster_id cluster,
     done += piece.size();
   }
   return result;
+}
+
+unread_end end_of_last_segment(const listing& of, raft::cluster_id cluster) {
+  if (of.segments.empty())
+    return {};
+  return read_segment(of.segments.back(), cluster, !ends_with_gap(of),
+                      [](auto&, auto) { return true; });
+}
+
+/// Damage hides how many entries an end has. But if the readable entries from its first one on
+/// take as much space, they reach at least as far.
+bool is_replaced(const unread_end& end, const listing& in,
+                 raft::cluster_id cluster) {
+  auto next = end.first;
+  uint64_t bytes = sizeof(block_header);
+  auto add = [&](const raft::entry& x, auto) {
+    if (x.index() >= next) {
+      next = x.index() + 1;
+      bytes += x.record().size();
+    }
+    return bytes <= end.bytes;
+  };
+  auto& all = in.segments;
+  for (size_t i = 0; i < all.size() && bytes <= end.bytes; ++i)
+    if (i + 1 == all.size() || all[i + 1].index > next)
+      read_segment(all[i], cluster, false, add);
+  return bytes >= end.bytes && next > end.first;
 }
 
 /// Finds the leader's time of each entry, if that leader has put it into the log.
@@ -332,18 +361,19 @@ raft::index_t last_index(const listing& of, raft::cluster_id cluster) {
   return result;
 }
 
-uint64_t unread_bytes(const listing& of, raft::cluster_id cluster) {
-  if (of.segments.empty())
-    return 0;
-  auto& last = of.segments.back();
-  auto intact = read_segment(last, cluster, !ends_with_gap(of),
-                             [](auto&, auto) { return true; });
-  return last.size - std::min(last.size, intact);
+std::optional<unread_end> unreplaced_end(const listing& of,
+                                         raft::cluster_id cluster) {
+  if (auto last = end_of_last_segment(of, cluster); last.bytes > 0)
+    return last;
+  for (auto& x : of.unread_ends)
+    if (!is_replaced(x, of, cluster))
+      return x;
+  return std::nullopt;
 }
 
 bool has_entries_after_damage(const listing& of, raft::cluster_id cluster) {
   auto later = of.after_damage;
-  if (auto unread = unread_bytes(of, cluster); unread > 0)
+  if (auto unread = end_of_last_segment(of, cluster).bytes; unread > 0)
     try {
       later = std::max(later,
                        last_block_in_end(of.segments.back(), cluster, unread));
@@ -360,12 +390,17 @@ listing without_covered_segments(listing xs, raft::cluster_id cluster) {
   raft::index_t reached;
   auto is_covered = [&](const file& x) {
     try {
-      listing alone{{}, {x}, {}};
-      auto last = last_index(alone, cluster);
+      auto last = x.index - 1;
+      auto end = read_segment(x, cluster, true, [&](auto& found, auto) {
+        last = found.index();
+        return true;
+      });
       reached = std::max(reached, last);
-      xs.after_damage
-        = std::max(xs.after_damage,
-                   last_block_in_end(x, cluster, unread_bytes(alone, cluster)));
+      if (end.bytes > 0) {
+        xs.unread_ends.push_back(end);
+        xs.after_damage = std::max(xs.after_damage,
+                                   last_block_in_end(x, cluster, end.bytes));
+      }
       return last < reached;
     } catch (const std::runtime_error&) {
       // The reader that needs this segment reports the error.

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -29,6 +30,14 @@ struct file {
   uint64_t size = 0;
 };
 
+/// The end of a segment, from its first block that is unfinished or damaged.
+struct unread_end {
+  std::filesystem::path path;
+  /// The first entry of that block.
+  raft::index_t first;
+  uint64_t bytes = 0;
+};
+
 /// Each list is ordered by index, then by time.
 struct listing {
   /// Backups of the state after entry `index`.
@@ -39,6 +48,8 @@ struct listing {
   std::vector<file> gaps;
   /// The newest entry that `without_covered_segments` has found behind damage.
   raft::index_t after_damage{};
+  /// The ends that it has found in any segment, also in those that it has left out.
+  std::vector<unread_end> unread_ends{};
 
   uint64_t bytes() const;
 };
@@ -110,10 +121,12 @@ raft::index_t read_log(const listing& from, raft::cluster_id cluster,
 /// Returns the last entry that the archive has, or knows to be missing.
 raft::index_t last_index(const listing& of, raft::cluster_id cluster);
 
-/// Returns how many bytes follow the last intact entry of the last segment.
-uint64_t unread_bytes(const listing& of, raft::cluster_id cluster);
+/// Returns an end that may have had entries beyond `last_index`: that of the last segment, or
+/// one of `unread_ends` that is longer than all entries which have replaced it.
+std::optional<unread_end> unreplaced_end(const listing& of,
+                                         raft::cluster_id cluster);
 
-/// Returns whether a block within those bytes, or `after_damage`, is beyond `last_index` and
+/// Returns whether a block in the end of the last segment, or `after_damage`, is beyond `last_index` and
 /// the newest base. Then the end is damaged, and not just unfinished.
 bool has_entries_after_damage(const listing& of, raft::cluster_id cluster);
 

@@ -74,8 +74,8 @@ void writer::take(applied_page page, raft::wall_time now) {
     } else if (next_ < page.oldest && next_ <= page.applied) {
       ++counts_.gaps;
       cfg_.say(raft::log_level::warning,
-               fmt::format("the archive lacks entries {} to {}, since a "
-                           "snapshot has replaced the log. It goes on with a "
+               fmt::format("the archive lacks entries {} to {}, since "
+                           "the log no longer has them. It goes on with a "
                            "new base",
                            next_.value, page.applied.value));
       skip_to(page.applied, now);
@@ -164,10 +164,15 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
     cfg_.say(raft::log_level::info,
              fmt::format("archiving the log in {} from entry {} on",
                          path_.string(), next_.value));
-  if (has_current_base(files_))
-    check_.emplace(files_, cluster_, next_);
+  begin_read_back();
   tidy(now);
   return true;
+}
+
+/// Without a current base, a new one is due, and no older file is needed.
+void writer::begin_read_back() {
+  if (has_current_base(files_))
+    check_.emplace(files_, cluster_, next_);
 }
 
 /// Sets `next_` to the entry after those that are on the disk.
@@ -240,6 +245,8 @@ void writer::skip_to(raft::index_t last, raft::wall_time now) {
   flush_directory(path_);
   next_ = last + 1;
   tidy(now);
+  // If the member lags, the newest base may be beyond the gap.
+  begin_read_back();
 }
 
 void writer::append(raft::entries& xs, raft::wall_time now) {

@@ -88,6 +88,7 @@ private:
   void close_segment();
   std::optional<std::filesystem::path> lost_file() const;
   void refuse_foreign_segments(const listing& found);
+  void begin_read_back();
   void read_back(raft::wall_time now);
   void set_base_aside(const std::filesystem::path& base);
   void begin_anew(const std::string& reason, raft::wall_time now);

@@ -298,11 +298,11 @@ bool has_expired(const archived_cluster& x) {
 }
 
 std::string describe_unread_end(const archived_cluster& of) {
-  auto unread = archive::unread_bytes(of.files, of.id);
-  if (unread == 0)
+  auto end = archive::unreplaced_end(of.files, of.id);
+  if (!end)
     return {};
   return fmt::format("The last {} bytes of {} are unfinished or damaged.",
-                     unread, of.files.segments.back().path.string());
+                     end->bytes, end->path.string());
 }
 
 saved_state load_saved_state(const std::filesystem::path& path,

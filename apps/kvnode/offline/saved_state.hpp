@@ -32,7 +32,7 @@ raft::result_of<replayed_store> load_base(const archived_cluster& from,
                                           const archive::file& base,
                                           const std::string& scratch = {});
 
-/// Returns a line for the operator if the log does not end with an intact entry.
+/// Returns a line for the operator if damage or a crash may hide the end of the log.
 std::string describe_unread_end(const archived_cluster& of);
 
 /// Returns whether a member has removed old files since they were listed.

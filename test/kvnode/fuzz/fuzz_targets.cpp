@@ -278,6 +278,8 @@ bool take_segment(std::string_view input) {
                              input.size()}},
                          .gaps = {}};
   archive::has_entries_after_damage(files, archived);
+  archive::unreplaced_end(archive::without_covered_segments(files, archived),
+                          archived);
   return archive::read_log(files, archived, raft::index_t{1},
                            [](auto&) { return true; })
          > raft::index_t{1};

@@ -107,13 +107,6 @@ struct archived_member {
   std::optional<archive::writer> writer;
 };
 
-void flip_bit(const fs::path& path, uint64_t position) {
-  std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
-  auto at = static_cast<std::streamoff>(position);
-  auto old = file.seekg(at).get();
-  file.seekp(at).put(static_cast<char>(old ^ (1 << position % 8)));
-}
-
 using doctest::Contains;
 
 doctest::String text(const std::string& x) {
@@ -167,6 +160,30 @@ TEST_CASE_FIXTURE(archived_member, "a damaged end is named") {
   CHECK(keys_at() == "a");
   CHECK(text(load_saved_state(home.path, {}).findings.back())
         == Contains{"unfinished or damaged"});
+}
+
+TEST_CASE("a damaged end is named until all its entries are replaced") {
+  // The last block has the entries 2 to 6. Another segment has 2 to `repaired`.
+  for (size_t repaired = 2; repaired <= 6; ++repaired) {
+    archived_member x;
+    for (auto* key : {"a", "b", "c", "d", "e"})
+      x.put(key);
+    x.archive();
+    auto segment = x.files().segments.at(0);
+    std::ofstream{segment.path.parent_path()
+                  / archive::name_of("log", index_t{2}, x.now + 1s)}
+      << raft::as_text(archive::encode_block(
+           x.cluster, {&x.log[1], &x.log[repaired - 1] + 1}, x.now));
+    for (uint64_t i = 0; i < segment.size; i += 3) {
+      CAPTURE(repaired);
+      CAPTURE(i);
+      flip_bit(segment.path, i);
+      auto said = load_saved_state(x.home.path, {}).findings.back();
+      CHECK((said.find("unfinished or damaged") != said.npos)
+            == (repaired < 6));
+      flip_bit(segment.path, i);
+    }
+  }
 }
 
 TEST_CASE_FIXTURE(archived_member, "damage before the end is no early end") {
@@ -586,6 +603,23 @@ TEST_CASE_FIXTURE(archived_member,
   CHECK(writer->counts().gaps == (is_intact ? 0 : 1));
   CHECK(writer->counts().complete_at == now);
   CHECK(keys_at() == "abcde");
+}
+
+TEST_CASE_FIXTURE(archived_member,
+                  "a gap before the newest base does not end its check") {
+  put_each("abc");
+  now += kept.age / 2;
+  put_each("d");
+  auto base = files().bases.back();
+  REQUIRE(base.index == last());
+  flip_bit(base.path, base.size - 1);
+  flip_bit(files().segments.at(0).path, 0);
+  restart();
+  // The member has only its snapshot so far.
+  oldest = index_t{4};
+  writer->take({cluster, oldest - 1, oldest}, now);
+  put_each("ef");
+  CHECK(keys_at() == "abcdef");
 }
 
 TEST_CASE_FIXTURE(archived_member, "a new writer removes the parts of a base") {

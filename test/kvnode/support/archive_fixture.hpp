@@ -44,4 +44,11 @@ inline void write_base(const std::filesystem::path& path,
   file.finish();
 }
 
+inline void flip_bit(const std::filesystem::path& path, uint64_t position) {
+  std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
+  auto at = static_cast<std::streamoff>(position);
+  auto old = file.seekg(at).get();
+  file.seekp(at).put(static_cast<char>(old ^ (1 << position % 8)));
+}
+
 } // namespace kvnode::testing
