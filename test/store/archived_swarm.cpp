@@ -3,6 +3,7 @@
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "kvnode/support/archive_fixture.hpp"
 #include "seeds.hpp"
+#include "store/support/mixed_archive.hpp"
 #include "store/support/store_clients.hpp"
 
 #include <fmt/format.h>
@@ -42,14 +43,25 @@ struct base_export {
 
 class sim_archives {
 public:
-  sim_archives(store_cluster& cluster, bool is_shared)
+  /// @param rots Whether files are damaged when their writer ends.
+  sim_archives(store_cluster& cluster, bool is_shared, bool rots)
     : cluster_(cluster),
-      is_shared_(is_shared) {
+      is_shared_(is_shared),
+      rots_(rots) {
     cluster.repeat(100ms, [this] {
       for (auto id : cluster_.sim.ids())
         turn(id);
       return true;
     });
+    cluster.repeat(3s, [this] {
+      copy_one();
+      return true;
+    });
+  }
+
+  /// Returns what was copied from the archives while they were written.
+  const std::vector<std::filesystem::path>& copies() const {
+    return copies_;
   }
 
   std::string directory_of(raft::server_id id) const {
@@ -59,6 +71,15 @@ public:
   bool has_faults = true;
 
 private:
+  void copy_one() {
+    auto ids = cluster_.sim.ids();
+    auto from = directory_of(ids.at(cluster_.draw(ids.size())));
+    if (!std::filesystem::exists(from))
+      return;
+    copies_.emplace_back(fmt::format("{}/copy-{}", home_.path, copies_.size()));
+    copy(from, copies_.back(), std::filesystem::copy_options::recursive);
+  }
+
   void turn(raft::server_id id) {
     auto& sim = cluster_.sim;
     auto& x = running_[id];
@@ -67,6 +88,8 @@ private:
       x.reset();
       if (has_written)
         lose_unflushed(id);
+      if (has_written && rots_)
+        damage_newest_files(id);
     }
     // kvnode exits when it is removed, which unlocks a shared directory.
     if (sim.has_ended(id))
@@ -110,6 +133,15 @@ private:
       }
   }
 
+  void damage_newest_files(raft::server_id id) {
+    for (auto& x : find_archives(directory_of(id)))
+      for (auto* xs : {&x.files.bases, &x.files.segments})
+        if (!xs->empty() && xs->back().size > 0 && cluster_.draw(2) == 0) {
+          flip_bit(xs->back().path, cluster_.draw(xs->back().size));
+          ++cluster_.seen["damaged file"];
+        }
+  }
+
   void take_base(raft::server_id id, const std::filesystem::path& path) {
     ask_for_piece(id, path,
                   std::shared_ptr<base_export>{
@@ -143,7 +175,9 @@ private:
 
   store_cluster& cluster_;
   bool is_shared_;
+  bool rots_;
   archive_home home_;
+  std::vector<std::filesystem::path> copies_;
   std::map<raft::server_id, std::shared_ptr<sim_archiver>> running_;
 };
 
@@ -155,12 +189,13 @@ std::vector<std::string> keys_of(const saved_state& x) {
   return result;
 }
 
+constexpr key_range everything{"a", "z"};
+
 void check_archive(store_cluster& cluster, const std::string& directory) {
-  constexpr key_range everything{"a", "z"};
   auto& truth = cluster.truth;
   CHECK(keys_of(load_saved_state(directory, {}))
         == truth.range_at(everything, truth.newest()));
-  auto first = find_archives(directory).at(0).files.bases.front().index;
+  auto first = find_archives(directory).at(0).files.bases.at(0).index;
   first = std::min(std::max(first, version_t{20}), truth.newest());
   for (int i = 0; i < 40; ++i) {
     auto until = first + cluster.draw(truth.newest() - first + 1);
@@ -175,10 +210,42 @@ void check_archive(store_cluster& cluster, const std::string& directory) {
   }
 }
 
+/// Restores the true state, or refuses.
+/// @returns The last entry in that state; zero after a refusal.
+raft::index_t try_restore(store_cluster& cluster, const mixed_archive& from,
+                          std::optional<raft::index_t> until) {
+  try {
+    auto restored = load_saved_state(from.path(), until);
+    auto last = until.value_or(restored.known_index);
+    auto& truth = cluster.truth;
+    REQUIRE(keys_of(restored)
+            == truth.range_at(everything, std::min(last, truth.newest())));
+    ++cluster.seen["restored from a mix"];
+    return last;
+  } catch (const std::runtime_error&) {
+    ++cluster.seen["refused from a mix"];
+    return {};
+  }
+}
+
+/// A restore gives all that the files have. It never passes off an earlier state as the last.
+void check_mix(store_cluster& cluster, const mixed_archive& mix) {
+  if (auto last = try_restore(cluster, mix, {}))
+    REQUIRE(last >= mix.newest());
+  else
+    REQUIRE(!mix.covers(mix.newest_before_damage()));
+  for (int i = 0; i < 4; ++i) {
+    auto until = raft::index_t{20} + cluster.draw(mix.newest().value + 1);
+    CAPTURE(until.value);
+    REQUIRE((try_restore(cluster, mix, until) || !mix.covers(until)));
+  }
+}
+
 void run(uint64_t seed, tally& seen) {
   store_cluster cluster{seed, {.age = 2s}, seen};
   auto& sim = cluster.sim;
-  sim_archives archives{cluster, seed % 2 == 0};
+  auto rots = seed % 4 >= 2;
+  sim_archives archives{cluster, seed % 2 == 0, rots};
   sim.start_all();
   REQUIRE(sim.run_until([&] { return !!cluster.truth.newest(); }, 10s));
   sim.run_for(1s);
@@ -200,19 +267,28 @@ void run(uint64_t seed, tally& seen) {
   sim.run_for(20s);
   for (auto id : faults.sound())
     check_archive(cluster, archives.directory_of(id));
+  // A mix knows only the damage that it does itself.
+  for (int i = 0; i < (rots ? 0 : 40); ++i) {
+    CAPTURE(i);
+    check_mix(cluster, {archives.copies(),
+                        [&](uint64_t bound) { return cluster.draw(bound); }});
+  }
 }
 
 } // namespace
 
 TEST_CASE("an archive gives the true state of a revision, or refuses") {
-  seed_range seeds{"archive", 3};
+  seed_range seeds{"archive", 4};
   tally seen;
   seeds.run([&](uint64_t seed) { run(seed, seen); });
   MESSAGE(seen["restored"], " restored, ", seen["refused"], " refused, ",
-          seen["gap"], " gaps, ", seen["torn segment"], " torn segments");
+          seen["gap"], " gaps, ", seen["torn segment"],
+          " torn segments; from mixes: ", seen["restored from a mix"],
+          " restored, ", seen["refused from a mix"], " refused");
   if (!seeds.is_representative())
     return;
   CHECK(3 * seen["restored"] > seen["refused"]);
-  for (std::string what : {"gap", "torn segment", "refused"})
+  for (std::string what : {"gap", "torn segment", "damaged file", "refused",
+                           "restored from a mix", "refused from a mix"})
     CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
 }
