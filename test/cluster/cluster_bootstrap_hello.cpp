@@ -98,6 +98,12 @@ TEST_CASE("a connection is refused with the reason") {
     reason = refusal_reason::wrong_id;
     expect({"expected member 3", "found member 1 at host1:9021"});
   }
+  SUBCASE("meant for the member that replaces this one") {
+    self.cluster = msg.cluster = cluster_id{7};
+    msg.to = server_id{4};
+    reason = refusal_reason::wrong_id;
+    expect({"If member 4 replaces member 1", "empty data directory"});
+  }
   SUBCASE("with the id of this member") {
     self.id = server_id{2};
     msg.to = server_id{2};

@@ -32,6 +32,17 @@ std::string lost(const std::string& lost_member, const std::string& known_to,
     lost_member, known_to, hex(known), hex(present));
 }
 
+std::string advice_on_wrong_id(const hello& self, const hello& msg) {
+  if (!msg.cluster)
+    return "check the addresses in --cluster at both";
+  // A member that stops right after its removal may never learn of it.
+  if (msg.cluster == self.cluster && msg.to > self.id)
+    return fmt::format("check the addresses. If member {} replaces member {}, "
+                       "it needs an empty data directory",
+                       msg.to.value, self.id.value);
+  return "check the addresses";
+}
+
 } // namespace
 
 cluster_bootstrap::cluster_bootstrap(member_identity self,
@@ -331,9 +342,9 @@ std::optional<refusal> check_hello(const hello& self,
   if (msg.to != self.id)
     return refusal{refusal_reason::wrong_id,
                    fmt::format("{} expected member {} at this address, but "
-                               "found {}: check the addresses{}",
+                               "found {}: {}",
                                sender, msg.to.value, here,
-                               msg.cluster ? "" : " in --cluster at both")};
+                               advice_on_wrong_id(self, msg))};
   if (msg.id == self.id)
     return refusal{refusal_reason::wrong_id,
                    fmt::format("{} has the id of {}: two members were started "
