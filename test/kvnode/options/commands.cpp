@@ -188,7 +188,7 @@ TEST_CASE("the line of a token can go to a pipe") {
   std::string line;
   std::getline(std::ifstream{name(0)}, line);
   ::close(ends[0]);
-  CHECK(line.starts_with("a read "));
+  CHECK(line.starts_with("a role=read "));
 }
 
 TEST_CASE("no token is added after a line that may be cut off") {

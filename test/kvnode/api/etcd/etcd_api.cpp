@@ -224,7 +224,7 @@ TEST_CASE_FIXTURE(api_fixture, "a nested transaction is never serializable") {
   auto is_local = [&](const std::string& parts) {
     auto answer = post("kv/txn", R"({"success":[)" + parts + "]}");
     REQUIRE(answer.starts_with("200 "));
-    return answer.starts_with("200 {@1");
+    return answer.find(R"("revision":"2")") == answer.npos;
   };
   std::string read = R"({"request_range":{"key":"YQ==","serializable":true}})";
   CHECK(is_local(read));
