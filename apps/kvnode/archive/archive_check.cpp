@@ -15,6 +15,12 @@ constexpr uint64_t step_bytes = 4 << 20;
 
 } // namespace
 
+void check_base(const backup_file::summary& content, const file& base,
+                raft::cluster_id cluster) {
+  if (content.cluster != cluster.value || content.index != base.index.value)
+    throw backup_file::unreadable{"it is of another cluster or entry"};
+}
+
 chain_check::chain_check(listing files, raft::cluster_id cluster,
                          raft::index_t end)
   : files_(std::move(files)),
@@ -62,7 +68,7 @@ uint64_t chain_check::read_base() {
   base_bytes_left_ -= piece.size();
   if (base_bytes_left_ == 0) {
     base_.reset();
-    base_reader_.finish();
+    check_base(base_reader_.finish(), files_.bases.back(), cluster_);
   }
   return piece.size();
 }

@@ -7,6 +7,10 @@
 
 namespace kvnode::archive {
 
+/// @throws backup_file::unreadable if a base is not the backup that its name promises.
+void check_base(const backup_file::summary& content, const file& base,
+                raft::cluster_id cluster);
+
 /// Reads back what a restore of the newest state needs: the last base, and the log after it.
 /// It takes small steps, so that the writer can go on appending between them.
 class chain_check {

@@ -149,6 +149,7 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
       std::filesystem::remove(x);
   auto had_base = !files_.bases.empty();
   files_ = list(path_);
+  written_.clear();
   if (had_base && files_.bases.empty()) {
     ++counts_.gaps;
     cfg_.say(raft::log_level::warning,
@@ -264,12 +265,12 @@ void writer::append(raft::entries& xs, raft::wall_time now) {
                                        all.back().time + raft::timespan{1});
     segment_.emplace(path_ / name_of("log", next_, time),
                      O_WRONLY | O_CREAT | O_EXCL | O_APPEND);
-    created_.insert(segment_->path());
     flush_directory(path_);
   }
   auto block = encode_block(cluster_, xs, now);
   segment_->write(block);
   segment_bytes_ += block.size();
+  written_[segment_->path()] = segment_bytes_;
   is_flushed_ = false;
   next_ = xs.back().index() + 1;
   if (segment_bytes_
@@ -283,7 +284,7 @@ void writer::close_segment() {
   segment_.reset();
 }
 
-/// Looks at the files that the newest state needs, as `files_` has them.
+/// Looks at the files that the newest state needs, as `files_` and `written_` have them.
 std::optional<std::filesystem::path> writer::lost_file() const {
   auto lacks = [](const std::filesystem::path& x, uint64_t size) {
     return (exists(x) ? file_size(x) : 0) < size;
@@ -293,8 +294,12 @@ std::optional<std::filesystem::path> writer::lost_file() const {
   auto& base = files_.bases.back();
   if (lacks(base.path, base.size))
     return base.path;
-  if (segment_ && lacks(segment_->path(), segment_bytes_))
-    return segment_->path();
+  // Without this file, the next base would no longer be due.
+  if (!has_current_base(files_) && !exists(files_.gaps.back().path))
+    return files_.gaps.back().path;
+  for (auto& [path, size] : written_)
+    if (lacks(path, size))
+      return path;
   for (auto i = files_.segments.rbegin(); i != files_.segments.rend(); ++i) {
     if (lacks(i->path, i->size))
       return i->path;
@@ -307,9 +312,9 @@ std::optional<std::filesystem::path> writer::lost_file() const {
 /// Readers take the last segment that begins before an entry. So one from a late copy, or
 /// from a former writer, can hide ours. The next opening continues what readers see.
 void writer::refuse_foreign_segments(const listing& found) {
-  auto known = std::exchange(created_, {});
+  auto known = std::exchange(written_, {});
   for (auto& x : files_.segments)
-    known.insert(x.path);
+    known.emplace(x.path, x.size);
   for (auto& x : found.segments)
     if (!known.contains(x.path))
       throw std::runtime_error{"somebody else has added a part of the log to "

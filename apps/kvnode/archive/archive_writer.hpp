@@ -8,6 +8,7 @@
 #include <caf/raft/log.hpp>
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -103,8 +104,8 @@ private:
   bool is_flushed_ = true;
   /// As of the last call of `tidy`.
   listing files_;
-  /// The segments that it has created since then.
-  std::set<std::filesystem::path> created_;
+  /// The segments that it has written to since then, and their sizes.
+  std::map<std::filesystem::path, uint64_t> written_;
   raft::index_t next_;
   /// Set until the files that it has found at the opening are read back, or are not needed.
   std::optional<chain_check> check_;

@@ -1,6 +1,7 @@
 #include "kvnode/offline/saved_state.hpp"
 
 #include "backup_file/backup_file.hpp"
+#include "kvnode/archive/archive_check.hpp"
 #include "kvnode/archive/archive_rules.hpp"
 
 #include <boost/interprocess/file_mapping.hpp>
@@ -280,9 +281,7 @@ raft::result_of<replayed_store> load_base(const archived_cluster& from,
                                           const std::string& scratch) {
   try {
     replayed_store result{{}, scratch};
-    auto about = read_backup(base.path, result);
-    if (about.cluster != from.id.value || about.index != base.index.value)
-      throw std::runtime_error{"it is of another cluster or entry"};
+    archive::check_base(read_backup(base.path, result), base, from.id);
     return result;
   } catch (const cannot_store_values&) {
     throw;

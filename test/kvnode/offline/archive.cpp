@@ -566,10 +566,27 @@ TEST_CASE_FIXTURE(archived_member, "a file that is lost leads to a new base") {
   SUBCASE("the base") {
     fs::resize_file(files().bases.back().path, 5);
   }
+  SUBCASE("a segment that was closed before the writer has listed it") {
+    auto segment = files().segments.back().path;
+    add(entry_kind::noop, bytes(16 << 20));
+    copy(*writer);
+    fs::remove(segment);
+  }
   now += 3s;
   put_each("cd");
   CHECK(writer->counts().gaps == 1);
   CHECK(keys_at() == "abcd");
+}
+
+TEST_CASE_FIXTURE(archived_member,
+                  "a base stays due if the file of a gap is lost") {
+  put("a");
+  oldest = last() + 1;
+  copy(*writer);
+  fs::remove(files().gaps.back().path);
+  now += 3s;
+  put_each("bc");
+  CHECK(keys_at() == "abc");
 }
 
 TEST_CASE_FIXTURE(archived_member,
@@ -595,6 +612,13 @@ TEST_CASE_FIXTURE(archived_member,
   }
   SUBCASE("the base is damaged") {
     flip_bit(base.path, base.size - 1);
+  }
+  SUBCASE("the base is a backup of another entry") {
+    write_base(base.path, cluster, last(), bytes_of(store.store()));
+  }
+  SUBCASE("the base is a backup of another cluster") {
+    write_base(base.path, raft::cluster_id{1}, base.index,
+               bytes_of(store.store()));
   }
   copy(*writer);
   copy(*writer);
