@@ -43,12 +43,17 @@ uint64_t full_file_size(uint64_t live_bytes, uint64_t least) {
                   std::min(live_bytes / files_of_store, largest_full_file));
 }
 
-file_run next_to_clean(std::span<const file_usage> files, uint64_t full_size) {
+file_run next_to_clean(std::span<const file_usage> files, uint64_t full_size,
+                       size_t first_to_copy) {
   auto place = [&](auto i) { return static_cast<size_t>(i - files.begin()); };
   // These cost no copying.
   if (auto i = std::ranges::find(files, uint64_t{0}, &file_usage::live);
       i != files.end())
     return {place(i), place(i) + 1};
+  if (first_to_copy > 0) {
+    auto run = next_to_clean(files.subspan(first_to_copy), full_size);
+    return {run.first + first_to_copy, run.end + first_to_copy};
+  }
   if (auto i = std::ranges::find(files, true, &file_usage::must_go);
       i != files.end())
     return with_neighbors(files, place(i), full_size);

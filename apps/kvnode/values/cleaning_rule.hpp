@@ -31,6 +31,8 @@ uint64_t full_file_size(uint64_t live_bytes, uint64_t least);
 /// Returns the files whose living values are to be copied next; none if all may stay. Garbage is
 /// left alone while it takes less than half as much space as the living values.
 /// @param files In the order of their values, without the one that still grows.
-file_run next_to_clean(std::span<const file_usage> files, uint64_t full_size);
+/// @param first_to_copy Earlier files are chosen only if they have no living value.
+file_run next_to_clean(std::span<const file_usage> files, uint64_t full_size,
+                       size_t first_to_copy = 0);
 
 } // namespace kvnode

@@ -32,6 +32,15 @@ constexpr uint64_t blocks_in_step = 4;
 
 bool value_store::clean_step() {
   note_released();
+  if (try_to_clean())
+    return true;
+  if (cleaned_.exchange(noted_written_) != noted_written_ && cfg_.runner)
+    writer_->wake();
+  return false;
+}
+
+/// @returns False if there is nothing to do, or if it has failed.
+bool value_store::try_to_clean() {
   try {
     if (!copying_) {
       note_lost_files();
@@ -120,9 +129,11 @@ bool value_store::choose_sources() {
   uint64_t live = 0;
   std::unique_lock guard{mutex_};
   auto round = noted_round_;
-  // A copy takes space, and frees that of its sources only after a checkpoint.
-  auto is_paused = !trouble_.cleaning.empty()
-                   || (folder_->lacks_space() && folder_->obsolete_bytes() > 0);
+  // A copy takes space, and frees that of listed sources only after a checkpoint.
+  auto spares_listed = folder_->lacks_space() && folder_->obsolete_bytes() > 0;
+  auto has_failed = !trouble_.cleaning.empty();
+  // Files before this one are only dropped when they are empty.
+  size_t first_to_copy = 0;
   auto is_tight = folder_->is_tight();
   auto ends_tail = false;
   for (auto& [position, x] : segments_) {
@@ -143,6 +154,8 @@ bool value_store::choose_sources() {
                         && garbage > usage.size / negligible_part);
     positions.push_back(position);
     files.push_back(usage);
+    if (has_failed || (spares_listed && folder_->keeps(x.file->number)))
+      first_to_copy = files.size();
     // This bounds the memory by the number of living values, at a constant cost for each.
     if (x.dead.size() > x.extents->size() / 4)
       untidy.push_back(position);
@@ -154,10 +167,11 @@ bool value_store::choose_sources() {
     writer_->wake();
   for (auto position : untidy)
     drop_dead(position);
-  auto run = next_to_clean(files, full_file_size(live, cfg_.least_file_bytes));
-  if (run.first == run.end || (is_paused && files[run.first].live > 0)) {
+  auto run = next_to_clean(files, full_file_size(live, cfg_.least_file_bytes),
+                           first_to_copy);
+  if (run.first == run.end) {
     guard.lock();
-    finished_round_ = is_paused ? finished_round_ : round;
+    finished_round_ = has_failed || spares_listed ? finished_round_ : round;
     return false;
   }
   copying_ = {.sources = {positions.begin() + static_cast<ptrdiff_t>(run.first),

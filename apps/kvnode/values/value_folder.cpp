@@ -52,6 +52,11 @@ void value_folder::keep_only(const number_set& numbers) {
   sweep();
 }
 
+bool value_folder::keeps(uint64_t number) {
+  std::lock_guard guard{mutex_};
+  return kept_.contains(number);
+}
+
 void value_folder::sweep() {
   ++sweeps_;
   auto task = [self = shared_from_this()] {

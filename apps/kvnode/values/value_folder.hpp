@@ -72,6 +72,9 @@ public:
   /// This checkpoint is durable, and has replaced all others.
   void keep_only(const number_set& numbers);
 
+  /// Returns whether a checkpoint keeps this file.
+  bool keeps(uint64_t number);
+
   /// Removes the files that are not needed, soon.
   void sweep();
 

@@ -120,7 +120,8 @@ public:
   struct troubles {
     /// Why new values cannot be written, such as a full disk.
     std::string writing;
-    /// Why space cannot be freed. It is tried again after the next checkpoint.
+    /// Why space cannot be freed. It is tried again after the next checkpoint, or when
+    /// writing works again.
     std::string cleaning;
   };
 
@@ -195,6 +196,7 @@ private:
   // -- value_cleaner.cpp ------------------------------------------------------
 
   bool clean_step();
+  bool try_to_clean();
   void note_released();
   void note_lost_files();
   void drop_dead(uint64_t position);
@@ -254,6 +256,8 @@ private:
   std::atomic<uint64_t> end_of_full_blocks_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<uint64_t> flushed_ = 0;
+  /// What `written_` was when the cleaner last came to rest.
+  std::atomic<uint64_t> cleaned_ = 0;
   /// As the cleaner has last seen them.
   std::atomic<uint64_t> live_bytes_ = 0;
   std::atomic<bool> cannot_heal_ = false;

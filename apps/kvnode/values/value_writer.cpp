@@ -42,6 +42,7 @@ bool value_store::write_step() {
   // The last block still grows, and is written only for a flush.
   auto end = std::max(wanted_flush_,
                       recent_.empty() ? 0 : recent_.back().position);
+  auto unwritten = end - std::min(end, from);
   block source;
   if (!must_flush && from >= end)
     return false;
@@ -52,6 +53,13 @@ bool value_store::write_step() {
       end = found->position;
   }
   guard.unlock();
+  // What has waited for a full disk may be mostly garbage. Written at once, it could take
+  // the space that the cleaner needs to free it. So the two take turns.
+  if (!must_flush && cfg_.runner && folder_->lacks_space(unwritten)
+      && cleaned_ != from) {
+    cleaner_->wake();
+    return false;
+  }
   try {
     if (must_flush)
       flush_files();
@@ -101,6 +109,9 @@ void value_store::write_piece(uint64_t position, raft::bytes_view piece) {
     to.size = tail_size_;
     to.stored_bytes += piece.size();
     written_ = added.end();
+    // The disk has space again.
+    if (!last_failure_.empty())
+      trouble_.cleaning = {};
     trouble_.writing = last_failure_ = {};
   }
   forget_written_blocks();

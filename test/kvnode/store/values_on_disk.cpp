@@ -24,14 +24,15 @@ std::string value_of(uint64_t number, size_t size = 300) {
 
 /// One process with a store. Its tasks run only when it says so.
 struct member_process {
-  explicit member_process(memory_values& files, const bytes& checkpoint = {})
+  explicit member_process(memory_values& files, const bytes& checkpoint = {},
+                          uint64_t recent_bytes = 2048)
     : kv{checkpoint.empty(),
          std::make_shared<value_folder>(
            files.mount(), value_settings{.runner =
                                            [to = tasks](auto lane, auto task) {
                                              to->post(lane, std::move(task));
                                            },
-                                         .recent_bytes = 2048,
+                                         .recent_bytes = recent_bytes,
                                          .block_bytes = 512,
                                          .least_file_bytes = 8192})} {
     kv.store.enter_version(4);
@@ -668,6 +669,33 @@ TEST_CASE("commands alone do not fill a short disk with their garbage") {
       // nop
     }
     REQUIRE(x.kv.shared->state()->values->trouble().writing == "");
+  }
+}
+
+TEST_CASE(
+  "the garbage that has waited for a full disk does not fill it again") {
+  for (uint64_t freed = 20'000; freed < 140'000; freed += 10'000) {
+    CAPTURE(freed);
+    memory_values files;
+    member_process x{files, {}, 32'768};
+    x.fill();
+    x.take_checkpoint();
+    x.fill();
+    files.capacity = files.size();
+    // Each file will have a few living bytes. The cleaner fails, too.
+    for (auto i = 0; i < 120; ++i) {
+      x.kv.put("large", value_of(i, 1000));
+      x.kv.put("small" + std::to_string(i), "x");
+      x.forget_history();
+    }
+    auto& values = *x.kv.shared->state()->values;
+    REQUIRE(values.trouble().writing != "");
+    files.capacity = files.size() + freed;
+    x.keep_up(3);
+    REQUIRE(values.trouble().writing == "");
+    auto checkpoint = x.take_checkpoint();
+    x.tasks->stop();
+    CHECK(member_process{files, checkpoint}.kv.dump() == x.kv.dump());
   }
 }
 
