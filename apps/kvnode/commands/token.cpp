@@ -18,6 +18,7 @@
 #include <fstream>
 #include <iterator>
 #include <system_error>
+#include <tuple>
 
 namespace kvnode {
 
@@ -39,18 +40,39 @@ bool is_utf16(const std::string& name) {
   return std::find(first, last, '\0') != last;
 }
 
+/// @returns The error, or zero.
+int write_and_flush(int fd, std::string_view text) {
+  while (!text.empty()) {
+    auto count = ::write(fd, text.data(), text.size());
+    if (count < 0)
+      return errno;
+    text.remove_prefix(static_cast<size_t>(count));
+  }
+  // Pipes and terminals have nothing to flush.
+  return ::fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
+}
+
 void append_durably(const std::string& name, std::string_view text) {
+  auto fail = [&](int code) {
+    throw std::system_error{code, std::generic_category(),
+                            "cannot write " + name};
+  };
   // A service may run as another user.
   constexpr mode_t for_group_to_read = 0640;
   auto fd = ::open(name.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC,
                    for_group_to_read);
-  // Pipes and terminals have nothing to flush.
-  auto ok = fd >= 0 && ::write(fd, text.data(), text.size()) == std::ssize(text)
-            && (::fsync(fd) == 0 || errno == EINVAL);
+  if (fd < 0)
+    fail(errno);
+  auto size = ::lseek(fd, 0, SEEK_END);
+  auto code = write_and_flush(fd, text);
+  // A part of a line would make the whole file invalid.
+  if (code != 0 && size >= 0)
+    std::ignore = ::ftruncate(fd, size);
   // Closing can report an error of the file system, too.
-  if (fd < 0 || ::close(fd) != 0 || !ok)
-    throw std::system_error{errno, std::generic_category(),
-                            "cannot write " + name};
+  if (::close(fd) != 0 && code == 0)
+    code = errno;
+  if (code != 0)
+    fail(code);
   caf::raft::in_backup::flush_name(name);
 }
 

@@ -12,10 +12,13 @@
 #include <doctest/doctest.h>
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <chrono>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -189,6 +192,27 @@ TEST_CASE("the line of a token can go to a pipe") {
   std::getline(std::ifstream{name(0)}, line);
   ::close(ends[0]);
   CHECK(line.starts_with("a role=read "));
+}
+
+TEST_CASE("a token that does not fit on the disk leaves no part of its line") {
+  temporary_file file{""};
+  run({"token", "a", "--add", file.name()});
+  auto before = *caf::raft::read_file(file.name());
+  rlimit usual{};
+  REQUIRE(getrlimit(RLIMIT_FSIZE, &usual) == 0);
+  auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  rlimit small{before.size() + 10, usual.rlim_max};
+  REQUIRE(setrlimit(RLIMIT_FSIZE, &small) == 0);
+  std::error_code error;
+  try {
+    run({"token", "b", "--add", file.name()});
+  } catch (const std::system_error& x) {
+    error = x.code();
+  }
+  setrlimit(RLIMIT_FSIZE, &usual);
+  std::signal(SIGXFSZ, handler);
+  CHECK(error == std::errc::file_too_large);
+  CHECK(*caf::raft::read_file(file.name()) == before);
 }
 
 TEST_CASE("no token is added after a line that may be cut off") {
