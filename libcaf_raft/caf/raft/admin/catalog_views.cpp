@@ -118,6 +118,9 @@ reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
         x.advice = "Start the nodes that are down. If most of them are lost "
                    "for good, stop the others, and give their directories to "
                    "in_backup::salvage (docs/library/backups.md).";
+      else if (x.code == "vote_missing")
+        x.advice
+          += " Then give the directories that are left to in_backup::salvage.";
     if (auto known = of->overview())
       std::ranges::move(explain_catalog(*known), std::back_inserter(to));
   };

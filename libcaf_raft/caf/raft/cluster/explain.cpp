@@ -388,8 +388,7 @@ void votes(const status& x, findings& to) {
       .advise(
         "If this lasts, check the network, and whether the process or the disk "
         "there hangs. The member may also have lost its directory. If "
-        "most voters have lost theirs, the cluster needs a recovery, and a "
-        "catalog a salvage.")
+        "most voters have lost theirs, no leader can be elected.")
       .about(silent);
 }
 
