@@ -411,10 +411,15 @@ private:
   void answer_progress() {
     if (!wanted_progress_)
       return;
+    auto least = std::max(wanted_progress_, shown_);
+    // Otherwise a watch would resume before its start.
+    for (auto& [id, x] : watchers_)
+      if (x.first > least)
+        least = x.first - 1;
     auto reached = hub().present().newest;
     for (auto& [id, x] : watchers_) {
       reached = std::min(reached, x.progress());
-      if (reached < std::max(wanted_progress_, shown_))
+      if (reached < least)
         return x.place->report_progress();
     }
     wanted_progress_ = {};

@@ -202,6 +202,22 @@ TEST_CASE_FIXTURE(stream_fixture, "progress is answered after all events") {
   CHECK(heard() == "#0 @4 +a3;#-1 @4;");
 }
 
+TEST_CASE_FIXTURE(stream_fixture,
+                  "progress is not before the start of any watch") {
+  create(R"("key":"YQ==")");
+  heard();
+  stream->channel.is_full = true;
+  put("a");
+  send(R"({"progress_request":{}})");
+  for (int i = 0; i < 4; ++i)
+    put("a", std::string(1 << 20, 'x'));
+  heard();
+  create(R"("key":"Yg==","start_revision":8)");
+  make_room();
+  auto all = heard();
+  CHECK(all.substr(all.find("#-1")) == "#-1 @7;");
+}
+
 TEST_CASE_FIXTURE(stream_fixture, "a quiet watch is told its progress, unless "
                                   "it begins later") {
   create(R"("key":"YQ==","progress_notify":true)");
