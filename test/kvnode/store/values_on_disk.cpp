@@ -674,15 +674,19 @@ TEST_CASE("commands alone do not fill a short disk with their garbage") {
 
 TEST_CASE(
   "the garbage that has waited for a full disk does not fill it again") {
-  for (uint64_t freed = 20'000; freed < 140'000; freed += 10'000) {
-    CAPTURE(freed);
+  for (uint64_t round = 0; round < 24; ++round) {
+    auto freed = 20'000 + round / 2 * 10'000;
+    // Otherwise it drops whole files, and waits for a checkpoint to free them.
+    auto cleaner_fails = round % 2 == 0;
+    CAPTURE(round);
     memory_values files;
     member_process x{files, {}, 32'768};
     x.fill();
     x.take_checkpoint();
-    x.fill();
     files.capacity = files.size();
-    // Each file will have a few living bytes. The cleaner fails, too.
+    for (auto i = 0; i < 60; i += cleaner_fails ? 2 : 1)
+      x.kv.put(std::to_string(i), "");
+    // Each new file will have a few living bytes.
     for (auto i = 0; i < 120; ++i) {
       x.kv.put("large", value_of(i, 1000));
       x.kv.put("small" + std::to_string(i), "x");
@@ -690,6 +694,7 @@ TEST_CASE(
     }
     auto& values = *x.kv.shared->state()->values;
     REQUIRE(values.trouble().writing != "");
+    REQUIRE(values.trouble().cleaning.empty() != cleaner_fails);
     files.capacity = files.size() + freed;
     x.keep_up(3);
     REQUIRE(values.trouble().writing == "");
