@@ -241,6 +241,12 @@ TEST_CASE("there is no leader because too few voters can be reached") {
         != std::string::npos);
 }
 
+TEST_CASE("a node that is not in its group is promised no election") {
+  auto x = electing(role_name::follower);
+  x.id = server_id{4};
+  CHECK(explain(x).at(0).advice.find("member add") != std::string::npos);
+}
+
 TEST_CASE("there is no leader because votes were refused") {
   auto by_2 = [](vote_refusal reason) {
     return [=](status& x) { refuse(x, 2, reason), lose(x, 3); };

@@ -335,6 +335,15 @@ void encryption(const status& x, findings& to) {
 // -- no leader ----------------------------------------------------------------
 
 void no_leader(const status& x, findings& to) {
+  if (!core::find_member(*x.members.value, x.id)) {
+    to.add("no_leader", info,
+           "No leader is known in term {}. As far as this node knows, it is "
+           "not in the group.",
+           x.term.value)
+      .advise("Ask another node for the members of this group. If this node is "
+              "missing, add it with kvctl member add.");
+    return;
+  }
   auto does = x.role == role_name::learner
                 ? "waits for one, since it has no vote"
               : campaigns(x) ? "asks the others for their votes"
