@@ -173,8 +173,9 @@ command_result restore_groups(const std::string& path,
       "To replace only one, add its name and --replace",
       result->kept.front()));
   if (!result->restored.empty())
-    env.warn("each group has only one copy until its move has ended: see kvctl "
-             "catalog");
+    env.warn(
+      "each group has only one copy until its move has ended. Wait until kvctl "
+      "catalog counts the restored groups and shows no move");
   json report{{"restored", result->restored.size()},
               {"kept", result->kept.size()}};
   if (opts.json)
