@@ -129,8 +129,10 @@ bool value_store::choose_sources() {
   uint64_t live = 0;
   std::unique_lock guard{mutex_};
   auto round = noted_round_;
-  // A copy takes space, and frees that of listed sources only after a checkpoint.
-  auto spares_listed = folder_->lacks_space() && folder_->obsolete_bytes() > 0;
+  // A copy takes space, and frees that of listed sources only after a checkpoint. That
+  // checkpoint needs the space for all values that wait.
+  auto spares_listed = folder_->lacks_space(unwritten_bytes())
+                       && folder_->obsolete_bytes() > 0;
   auto has_failed = !trouble_.cleaning.empty();
   // Files before this one are only dropped when they are empty.
   size_t first_to_copy = 0;

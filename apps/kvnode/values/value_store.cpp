@@ -313,10 +313,14 @@ std::string value_store::refusal() const {
   return result;
 }
 
-bool value_store::admits(uint64_t bytes) const {
+/// Leaves out the block that still grows.
+uint64_t value_store::unwritten_bytes() const {
   uint64_t end = end_of_full_blocks_;
-  auto unwritten = end - std::min(end, written_.load());
-  return folder_->can_promise(unwritten + bytes) && refusal().empty();
+  return end - std::min(end, written_.load());
+}
+
+bool value_store::admits(uint64_t bytes) const {
+  return folder_->can_promise(unwritten_bytes() + bytes) && refusal().empty();
 }
 
 value_store::troubles value_store::trouble() const {

@@ -183,6 +183,7 @@ private:
 
   void begin_block(uint64_t least_size);
   void hand_over_released();
+  uint64_t unwritten_bytes() const;
   bool is_freeing_space(uint64_t unwritten) const;
   std::deque<block>::const_iterator block_at(uint64_t position) const;
 

@@ -42,7 +42,6 @@ bool value_store::write_step() {
   // The last block still grows, and is written only for a flush.
   auto end = std::max(wanted_flush_,
                       recent_.empty() ? 0 : recent_.back().position);
-  auto unwritten = end - std::min(end, from);
   block source;
   if (!must_flush && from >= end)
     return false;
@@ -55,7 +54,7 @@ bool value_store::write_step() {
   guard.unlock();
   // What has waited for a full disk may be mostly garbage. Written at once, it could take
   // the space that the cleaner needs to free it. So the two take turns.
-  if (!must_flush && cfg_.runner && folder_->lacks_space(unwritten)
+  if (!must_flush && cfg_.runner && folder_->lacks_space(unwritten_bytes())
       && cleaned_ != from) {
     cleaner_->wake();
     return false;

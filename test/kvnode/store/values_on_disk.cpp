@@ -704,6 +704,28 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("the cleaner leaves the space for values that have waited") {
+  for (uint64_t freed = 120'000; freed < 240'000; freed += 10'000) {
+    CAPTURE(freed);
+    memory_values files;
+    member_process x{files, {}, 32'768};
+    for (auto i = 0; i < 900; ++i)
+      x.kv.put(std::to_string(i), value_of(i));
+    x.take_checkpoint();
+    files.capacity = files.size();
+    for (auto i = 0; i < 900; i += 2)
+      x.kv.put(std::to_string(i), value_of(i, 220));
+    x.forget_history();
+    x.keep_up(10);
+    auto& values = *x.kv.shared->state()->values;
+    REQUIRE(values.trouble().writing != "");
+    files.capacity = files.size() + freed;
+    x.keep_up(3);
+    REQUIRE(values.trouble().writing == "");
+    CHECK_NOTHROW(x.take_checkpoint());
+  }
+}
+
 TEST_CASE("nothing waits for checkpoints that fail, and values are refused") {
   memory_values files;
   member_process x{files};
