@@ -709,21 +709,36 @@ TEST_CASE("the cleaner leaves the space for values that have waited") {
     CAPTURE(freed);
     memory_values files;
     member_process x{files, {}, 32'768};
-    for (auto i = 0; i < 900; ++i)
-      x.kv.put(std::to_string(i), value_of(i));
+    for (auto i = 0; i < 200; ++i)
+      x.kv.put(std::to_string(i), value_of(i, 2000));
     x.take_checkpoint();
     files.capacity = files.size();
-    for (auto i = 0; i < 900; i += 2)
-      x.kv.put(std::to_string(i), value_of(i, 220));
+    for (auto i = 0; i < 200; i += 2)
+      x.kv.put(std::to_string(i), value_of(i, 1000));
+    x.kv.put("last", "");
     x.forget_history();
     x.keep_up(10);
     auto& values = *x.kv.shared->state()->values;
     REQUIRE(values.trouble().writing != "");
+    REQUIRE(values.trouble().cleaning != "");
     files.capacity = files.size() + freed;
     x.keep_up(3);
     REQUIRE(values.trouble().writing == "");
     CHECK_NOTHROW(x.take_checkpoint());
   }
+}
+
+TEST_CASE("on a short disk, commands wait while the cleaner works") {
+  memory_values files;
+  member_process x{files};
+  x.fill();
+  files.capacity = files.size() + 1000;
+  x.keep_up();
+  x.kv.shared->state()->values->tidy();
+  disk_wait wait;
+  REQUIRE_FALSE(x.attempt(only(delete_keys{{"1"}}), wait));
+  x.tasks->run_all();
+  CHECK(wait());
 }
 
 TEST_CASE("nothing waits for checkpoints that fail, and values are refused") {
