@@ -238,6 +238,16 @@ TEST_CASE("the command of a lock ends with its lease, or by a signal") {
   CHECK(x.text("lost").ends_with("stopped: the lease has ended\n"));
 }
 
+TEST_CASE("a signal also ends a command that is stopped") {
+  workplace x{1};
+  auto script = "(until grep -q 'State:.T' /proc/$$/status; do :; done; echo "
+                "stopped) & kill -STOP $$";
+  auto holder = x.start("holder", {"kvctl", "lock", "n", "sh", "-c", script});
+  x.await_text("holder", "stopped");
+  holder.send(SIGTERM);
+  CHECK(x.status_of(holder) == 128 + SIGTERM);
+}
+
 TEST_CASE("the locks of kvctl and of etcdctl exclude each other") {
   if (!installed("/usr/bin/etcdctl"))
     return;

@@ -68,9 +68,13 @@ public:
       return end_;
     // No request may take the time that a renewal needs.
     opts_.timeout = std::min(timeout_, ttl_ / renewals_per_ttl);
-    if (line_up() && await_turn() && confirm_lease())
+    auto holds = line_up() && await_turn() && confirm_lease();
+    if (holds)
       hold();
-    release();
+    // Only the release tells whether the lease has lasted since its last renewal.
+    if (release() == outcome::refused && holds && end_.code == outcome::done)
+      end_ = {outcome::unknown,
+              "the lock was lost before its release: the lease has ended"};
     return end_;
   }
 
@@ -141,12 +145,13 @@ private:
     return true;
   }
 
-  void release() {
+  outcome release() {
     opts_.timeout = std::min(timeout_, ttl_);
     auto revoked = ask(revoke_request(lease_));
     if (revoked.end.code > outcome::refused && end_.problem.empty())
       end_.problem = "the lock stays until its lease ends: "
                      + revoked.end.problem;
+    return revoked.end.code;
   }
 
   // -- waiting ----------------------------------------------------------------

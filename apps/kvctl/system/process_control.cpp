@@ -29,6 +29,19 @@ bool is_in_foreground() {
   return result;
 }
 
+/// A command that handles one of the other signals goes on.
+bool is_interrupting(int signal) {
+  return signal != SIGUSR1 && signal != SIGUSR2;
+}
+
+/// The thread that renews the lease must not block on stderr.
+/// @returns False if it has written nothing.
+bool try_to_say(const std::string& line) {
+  pollfd out{STDERR_FILENO, POLLOUT, 0};
+  return ::poll(&out, 1, 0) == 1
+         && std::fprintf(stderr, "kvctl: %s\n", line.c_str()) > 0;
+}
+
 std::vector<char*> pointers_to(std::vector<std::string>& xs) {
   std::vector<char*> result(xs.size() + 1);
   std::transform(xs.begin(), xs.end(), result.begin(),
@@ -146,19 +159,21 @@ public:
     if (signal > 0 && signal != SIGCHLD) {
       // A terminal has sent its signal to our whole group.
       send(signal, !has_group_ && info.si_code == SI_KERNEL ? getpgrp() : 0);
+      // A stopped process would keep the signal pending, and so keep the lock.
+      if (is_interrupting(signal))
+        for (auto x : processes())
+          ::kill(x, SIGCONT);
       return {.signal = signal};
     }
     collect_ended();
     if (!status_)
       return {};
     if (auto left = processes(); is_interrupted_ && !left.empty()) {
-      // This thread also renews the lease, so it must not block on stderr.
-      pollfd out{STDERR_FILENO, POLLOUT, 0};
-      if (::poll(&out, 1, 0) == 1 && !std::exchange(has_told_, true))
-        std::fprintf(stderr,
-                     "kvctl: the command has ended, but process %d of it still "
-                     "runs; the lock is held until that ends\n",
-                     left.front());
+      has_told_ = has_told_
+                  || try_to_say(
+                    "the command has ended, but process "
+                    + std::to_string(left.front())
+                    + " of it still runs; the lock is held until that ends");
       return {};
     }
     // What a command leaves behind by itself is meant to stay.
@@ -194,9 +209,7 @@ private:
 
   /// @param spared A group that has got the signal already.
   void send(int signal, pid_t spared) {
-    // A command that handles these goes on.
-    is_interrupted_ = is_interrupted_
-                      || (signal != SIGUSR1 && signal != SIGUSR2);
+    is_interrupted_ = is_interrupted_ || is_interrupting(signal);
     // One signal to the group also reaches those that are just being started.
     auto has_members = false;
     for (auto x : processes())
@@ -221,7 +234,15 @@ private:
 
   void collect_ended() {
     int status = 0;
-    for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
+    for (pid_t ended = 0;
+         (ended = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
+      if (WIFSTOPPED(status)) {
+        if (has_group_ && ended == child_
+            && (WSTOPSIG(status) == SIGTTIN || WSTOPSIG(status) == SIGTTOU))
+          try_to_say("the command is stopped, since it needs the terminal. End "
+                     "kvctl, and start it in the foreground");
+        continue;
+      }
       std::erase(inherited_, ended);
       if (ended == guard_)
         guard_ = -1;

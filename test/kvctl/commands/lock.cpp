@@ -127,6 +127,20 @@ TEST_CASE("a command is stopped when its lease has ended") {
   CHECK(x.events == "0 " + started + "5000 term; 8000 kill; ");
 }
 
+TEST_CASE("a command that has outlived its lease is no success") {
+  lock_stage x;
+  x.fails_at = 1s;
+  x.ends_at = 2s;
+  SUBCASE("the lease has ended") {
+    x.failure = refusal(404);
+    CHECK(
+      x.run({"lock", "n", "job"}).starts_with("unknown||the lock was lost"));
+  }
+  SUBCASE("only the release fails") {
+    CHECK(x.run({"lock", "n", "job"}).starts_with("42||the lock stays"));
+  }
+}
+
 TEST_CASE("a lock stays after a signal until its command has ended") {
   lock_stage x;
   x.signal_at = 1s;
