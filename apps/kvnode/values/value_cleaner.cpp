@@ -54,6 +54,9 @@ bool value_store::try_to_clean() {
       replace_sources();
     return true;
   } catch (const std::system_error& x) {
+    folder_->measure_space();
+    free_at_failure_ = folder_->free_bytes();
+    size_of_failed_copy_ = copying_ ? copying_->size : 0;
     // The sources are still there.
     copying_.reset();
     is_copying_ = false;
@@ -121,6 +124,13 @@ void value_store::drop_dead(uint64_t position) {
   x.extents.swap(rest);
 }
 
+/// Returns whether more was freed since the last failure than the failed copy has left.
+bool value_store::has_gained_space() const {
+  auto free = folder_->free_bytes();
+  auto gained = free - std::min(free, free_at_failure_);
+  return gained > size_of_failed_copy_ + blocks_in_step * cfg_.block_bytes;
+}
+
 /// @returns False if there is nothing to do.
 bool value_store::choose_sources() {
   std::vector<uint64_t> positions;
@@ -133,6 +143,8 @@ bool value_store::choose_sources() {
   // checkpoint needs the space for all values that wait.
   auto spares_listed = folder_->lacks_space(unwritten_bytes())
                        && folder_->obsolete_bytes() > 0;
+  if (has_gained_space())
+    trouble_.cleaning = {};
   auto has_failed = !trouble_.cleaning.empty();
   // Files before this one are only dropped when they are empty.
   size_t first_to_copy = 0;

@@ -99,6 +99,11 @@ public:
   /// Each sweep does this, too.
   void measure_space();
 
+  /// As of the last measurement; `UINT64_MAX` if the disk does not tell.
+  uint64_t free_bytes() const {
+    return free_;
+  }
+
   /// Whether writing so many bytes would touch the reserve, as of the last measurement.
   bool lacks_space(uint64_t bytes = 0) const {
     return free_ < reserve_ + bytes;

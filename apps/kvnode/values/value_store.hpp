@@ -121,7 +121,7 @@ public:
     /// Why new values cannot be written, such as a full disk.
     std::string writing;
     /// Why space cannot be freed. It is tried again after the next checkpoint, or when
-    /// writing works again.
+    /// the disk has more space.
     std::string cleaning;
   };
 
@@ -201,6 +201,7 @@ private:
   void note_released();
   void note_lost_files();
   void drop_dead(uint64_t position);
+  bool has_gained_space() const;
   bool choose_sources();
   void copy_piece();
   void replace_sources();
@@ -234,6 +235,8 @@ private:
   uint64_t noted_written_ = 0;
   /// The last `shrink` whose garbage is all known, and in no tail.
   uint64_t noted_round_ = 0;
+  uint64_t free_at_failure_ = 0;
+  uint64_t size_of_failed_copy_ = 0;
 
   /// Protects the rest. It is never held while the disk works.
   mutable std::mutex mutex_;

@@ -108,9 +108,6 @@ void value_store::write_piece(uint64_t position, raft::bytes_view piece) {
     to.size = tail_size_;
     to.stored_bytes += piece.size();
     written_ = added.end();
-    // The disk has space again.
-    if (!last_failure_.empty())
-      trouble_.cleaning = {};
     trouble_.writing = last_failure_ = {};
   }
   forget_written_blocks();

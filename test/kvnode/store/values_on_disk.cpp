@@ -728,6 +728,28 @@ TEST_CASE("the cleaner leaves the space for values that have waited") {
   }
 }
 
+TEST_CASE("a cleaner that has failed tries again when there is more space") {
+  memory_values files;
+  member_process x{files};
+  for (auto i = 0; i < 240; ++i)
+    x.kv.put(std::to_string(i), value_of(i));
+  x.take_checkpoint();
+  files.capacity = files.size() + 1000;
+  for (auto i = 0; i < 240; i += 2)
+    x.kv.one(delete_keys{{std::to_string(i)}});
+  x.kv.put("last", "");
+  x.forget_history();
+  auto& values = *x.kv.shared->state()->values;
+  REQUIRE(values.trouble().cleaning != "");
+  auto failed_copies = files.removed;
+  x.keep_up(3);
+  CHECK(files.removed == failed_copies);
+  files.capacity += 30'000;
+  x.keep_up(3);
+  CHECK(values.trouble().cleaning == "");
+  CHECK(values.folder().obsolete_bytes() > 0);
+}
+
 TEST_CASE("on a short disk, commands wait while the cleaner works") {
   memory_values files;
   member_process x{files};
