@@ -118,7 +118,7 @@ bool node_state::hear_refused(const hello& sender, const refusal& error) {
   if (!sender.cluster && knows_only_address())
     bootstrap_->on_caller(fmt::format(
       "the member at {} has no cluster yet, and expects this one to found it, "
-      "too. For that, start this one without --join",
+      "too. Only if the cluster is new, start this one without --join",
       sender.address));
   if (!sender.cluster) {
     // We call listed members ourselves, and compare the lists then. An unlisted caller may
