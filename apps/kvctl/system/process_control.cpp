@@ -232,15 +232,24 @@ private:
     return result;
   }
 
+  /// In a group of its own, the command never gets the terminal.
+  void on_stopped(int signal) {
+    if (!has_group_ || (signal != SIGTTIN && signal != SIGTTOU))
+      return;
+    // Its handler of a signal needs the terminal, too.
+    if (is_interrupted_)
+      return send(SIGKILL);
+    try_to_say("the command is stopped, since it needs the terminal. End "
+               "kvctl, and start it in the foreground");
+  }
+
   void collect_ended() {
     int status = 0;
     for (pid_t ended = 0;
          (ended = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
       if (WIFSTOPPED(status)) {
-        if (has_group_ && ended == child_
-            && (WSTOPSIG(status) == SIGTTIN || WSTOPSIG(status) == SIGTTOU))
-          try_to_say("the command is stopped, since it needs the terminal. End "
-                     "kvctl, and start it in the foreground");
+        if (ended == child_)
+          on_stopped(WSTOPSIG(status));
         continue;
       }
       std::erase(inherited_, ended);
