@@ -64,7 +64,7 @@ void print_findings(const stopped_member& member, bool is_only_values) {
     : is_only_values
       ? "If other members run, start this one: it gets the "
         "values from them\nwhen they are read, or at its next scrub. With "
-        "--scrub-every 10s, that comes soon.\n"
+        "KVNODE_SCRUB_EVERY=10s, that comes soon.\n"
         "Otherwise kvnode export prints all other keys."
       : "If the other members are a majority, start this one: "
         "it gets the data from them.\nIf it refuses to start, move its "
