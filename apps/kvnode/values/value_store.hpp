@@ -121,7 +121,7 @@ public:
     /// Why new values cannot be written, such as a full disk.
     std::string writing;
     /// Why space cannot be freed. It is tried again after the next checkpoint, or when
-    /// the disk has more space.
+    /// the disk has more space or takes new values again.
     std::string cleaning;
   };
 

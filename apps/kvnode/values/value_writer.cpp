@@ -108,6 +108,9 @@ void value_store::write_piece(uint64_t position, raft::bytes_view piece) {
     to.size = tail_size_;
     to.stored_bytes += piece.size();
     written_ = added.end();
+    // The cleaner sees only free bytes, and may have lacked something else, such as inodes.
+    if (!last_failure_.empty())
+      trouble_.cleaning = {};
     trouble_.writing = last_failure_ = {};
   }
   forget_written_blocks();

@@ -750,6 +750,25 @@ TEST_CASE("a cleaner that has failed tries again when there is more space") {
   CHECK(values.folder().obsolete_bytes() > 0);
 }
 
+TEST_CASE("a cleaner tries again when a quota lets new values through") {
+  memory_values files;
+  member_process x{files};
+  for (auto i = 0; i < 240; ++i)
+    x.kv.put(std::to_string(i), value_of(i));
+  x.take_checkpoint();
+  files.is_over_quota = true;
+  for (auto i = 0; i < 240; ++i)
+    if (i % 4 != 0)
+      x.kv.one(delete_keys{{std::to_string(i)}});
+  x.push_out();
+  x.forget_history();
+  auto& values = *x.kv.shared->state()->values;
+  REQUIRE(values.trouble().cleaning != "");
+  files.is_over_quota = false;
+  x.keep_up(3);
+  CHECK(values.trouble().cleaning == "");
+}
+
 TEST_CASE("on a short disk, commands wait while the cleaner works") {
   memory_values files;
   member_process x{files};

@@ -131,6 +131,8 @@ public:
   /// The size of the disk. Its last bytes can still be written.
   uint64_t capacity = UINT64_MAX;
   std::function<bool()> is_full = [this] { return size() >= capacity; };
+  /// Writes fail although the disk has free space.
+  bool is_over_quota = false;
   /// Makes the flush of the names fail.
   bool lacks_descriptors = false;
   /// The files that were removed, and the reads that had to wait for the disk.
@@ -172,7 +174,8 @@ private:
 
     void write(uint64_t offset, raft::bytes_view from) override {
       // A full disk still takes a part.
-      auto is_cut = offset + from.size() > size() && owner_.is_full();
+      auto is_cut = offset + from.size() > size()
+                    && (owner_.is_over_quota || owner_.is_full());
       from = from.first(is_cut ? from.size() / 2 : from.size());
       content_->bytes.resize(std::max(size(), offset + from.size()));
       std::ranges::copy(from, content_->bytes.data() + offset);
