@@ -159,18 +159,19 @@ bool is_replaced(const unread_end& end, const listing& in,
                  raft::cluster_id cluster) {
   auto next = end.first;
   uint64_t bytes = sizeof(block_header);
+  auto is_enough = [&] { return bytes >= end.bytes && next > end.first; };
   auto add = [&](const raft::entry& x, auto) {
     if (x.index() >= next) {
       next = x.index() + 1;
       bytes += x.record().size();
     }
-    return bytes <= end.bytes;
+    return !is_enough();
   };
   auto& all = in.segments;
-  for (size_t i = 0; i < all.size() && bytes <= end.bytes; ++i)
+  for (size_t i = 0; i < all.size() && !is_enough(); ++i)
     if (i + 1 == all.size() || all[i + 1].index > next)
       read_segment(all[i], cluster, false, add);
-  return bytes >= end.bytes && next > end.first;
+  return is_enough();
 }
 
 /// Finds the leader's time of each entry, if that leader has put it into the log.

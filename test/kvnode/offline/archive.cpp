@@ -186,6 +186,22 @@ TEST_CASE("a damaged end is named until all its entries are replaced") {
   }
 }
 
+TEST_CASE("an end that a crash has cut off is not named after its repair") {
+  for (uint64_t size = 1;; ++size) {
+    CAPTURE(size);
+    archived_member x;
+    x.put_each("a");
+    auto segment = x.files().segments.at(0);
+    if (size == segment.size)
+      return;
+    fs::resize_file(segment.path, size);
+    x.restart();
+    x.archive();
+    REQUIRE(x.keys_at() == "a");
+    CHECK(load_saved_state(x.home.path, {}).findings.size() == 1);
+  }
+}
+
 TEST_CASE_FIXTURE(archived_member, "damage before the end is no early end") {
   put_each("a");
   auto first_block = files().segments.at(0).size;
