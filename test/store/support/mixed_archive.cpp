@@ -78,7 +78,7 @@ void mixed_archive::add_segment(const archive::file& x,
   newest_before_damage_
     = std::max({newest_before_damage_, last,
                 blocks.empty() ? raft::index_t{} : blocks.back().first});
-  auto& prefix = readable_.emplace_back(x.index, x.index - 1);
+  auto& prefix = readable_.emplace_back(entry_range{x.index, x.index - 1});
   for (size_t i = 0; i < blocks.size(); ++i) {
     auto [offset, size, first] = blocks[i];
     if (offset + size > after.size()
