@@ -260,7 +260,7 @@ private:
   std::atomic<uint64_t> end_of_full_blocks_ = 0;
   std::atomic<uint64_t> written_ = 0;
   std::atomic<uint64_t> flushed_ = 0;
-  /// What `written_` was when the cleaner last came to rest.
+  /// The value of `written_` when the cleaner last ran out of work.
   std::atomic<uint64_t> cleaned_ = 0;
   /// As the cleaner has last seen them.
   std::atomic<uint64_t> live_bytes_ = 0;

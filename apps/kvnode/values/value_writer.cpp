@@ -52,8 +52,8 @@ bool value_store::write_step() {
       end = found->position;
   }
   guard.unlock();
-  // What has waited for a full disk may be mostly garbage. Written at once, it could take
-  // the space that the cleaner needs to free it. So the two take turns.
+  // After a full disk, the waiting values may be mostly garbage. They could fill the space
+  // that the cleaner needs, so the writer and the cleaner take turns.
   if (!must_flush && cfg_.runner && folder_->lacks_space(unwritten_bytes())
       && cleaned_ != from) {
     cleaner_->wake();

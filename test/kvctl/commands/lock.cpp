@@ -127,7 +127,7 @@ TEST_CASE("a command is stopped when its lease has ended") {
   CHECK(x.events == "0 " + started + "5000 term; 8000 kill; ");
 }
 
-TEST_CASE("a command that has outlived its lease is no success") {
+TEST_CASE("a command that has outlived its lease makes kvctl fail") {
   lock_stage x;
   x.fails_at = 1s;
   x.ends_at = 2s;
