@@ -315,10 +315,7 @@ TEST_CASE("a member makes backups by itself, and says when it cannot") {
   start(servers);
   auto report = [&] { return servers.status(1).value_or(json{})["backup"]; };
   await("the failure", [&] { return report()["problem"].is_string(); });
-  await("its line in the log", [&] {
-    return servers.log_of(1).find("cannot create " + directory)
-           != std::string::npos;
-  });
+  servers.await_in_log(1, "cannot create " + directory);
   fs::create_directory(home.path("mounted"));
   await("a backup", [&] { return !files_in(directory).empty(); });
   auto first = files_in(directory).front();

@@ -94,10 +94,7 @@ TEST_CASE("a cluster forms only when all its members have met") {
     CHECK(put.status == 503);
     CHECK(!put.header("retry-after").empty());
   }
-  await("the address of the missing member in the log", [&] {
-    return servers.log_of(1).find(std::to_string(servers.raft_port(3)))
-           != std::string::npos;
-  });
+  servers.await_in_log(1, std::to_string(servers.raft_port(3)));
   servers.start(3);
   servers.await_leader();
   CHECK(servers.client(3).put("/kv/a", "b").status == 204);
@@ -132,10 +129,7 @@ TEST_CASE("members with different --cluster lists do not form a cluster") {
   await("the third member",
         [&] { return servers.client(3).get("/health?live").status == 200; });
   // It cannot reach the others, since its list has other addresses for them.
-  await("the third member to log the difference", [&] {
-    return servers.log_of(3).find("started with another --cluster list")
-           != std::string::npos;
-  });
+  servers.await_in_log(3, "started with another --cluster list");
   CHECK_FALSE(wait_until([&] { return servers.leader().has_value(); },
                          seconds(short_run() ? 2 : 3)));
 }

@@ -98,8 +98,7 @@ TEST_CASE("the smallest limit holds at all members, and they all say so") {
   CHECK(contains(metrics, "\nkvnode_store_full 1\n"));
   CHECK(contains(metrics, "\nkvnode_store_keys 10\n"));
   CHECK(client.get("/health").status == 200);
-  await("a line in the log",
-        [&] { return contains(servers.log_of(2), "The store is full"); });
+  servers.await_in_log(2, "The store is full");
   CHECK(client.remove("/kv/0").status == 204);
   CHECK(client.post("/v3/maintenance/alarm").body.ends_with("}}"));
   CHECK(client.put("/kv/more", value).status == 204);

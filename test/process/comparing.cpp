@@ -87,9 +87,7 @@ TEST_CASE("a leader that has diverged is named and rebuilt") {
   CHECK(read_until_answered(servers, 3, "lost").body == "value");
   CHECK(run_compare(servers) == 0);
   for (size_t id = 1; id <= 3; ++id)
-    await("the line in the log", [&] {
-      return has_text(servers.log_of(id), "The state of member 3 has diverged");
-    });
+    servers.await_in_log(id, "The state of member 3 has diverged");
   CHECK(has_text(servers.client(1).get("/metrics").body,
                  "kvnode_divergences_total{member=\"3\"} 1"));
   CHECK(

@@ -193,9 +193,7 @@ TEST_CASE(
   CHECK(!fs::exists(directory + "/damaged-1"));
   servers.start(1);
   await("the repair", [&] { return servers.status(1).has_value(); });
-  await("its line in the log", [&] {
-    return has(servers.log_of(1), "moved all data of this member to");
-  });
+  servers.await_in_log(1, "moved all data of this member to");
   CHECK(kvnode_log("verify", directory + "/damaged-1").status == 2);
   servers.kill(1);
   // With this list, an empty directory would found a cluster before it serves.
@@ -224,9 +222,8 @@ TEST_CASE(
   await("a snapshot",
         [&] { return servers.client(1).post("/snapshot").status == 200; });
   spoil(snapshot_in(directory), "precious");
-  await("a new snapshot",
-        [&] { return has(servers.log_of(1), "the disk is intact again"); });
-  CHECK(has(servers.log_of(1), "chunk 0 fails its checksum"));
+  servers.await_in_log(1, "the disk is intact again");
+  servers.await_in_log(1, "chunk 0 fails its checksum");
   CHECK(has(servers.client(1).get("/metrics").body,
             "\nkvnode_damage_found_total 1\n"));
   servers.stop(1);
@@ -298,7 +295,7 @@ TEST_CASE("a member that has the only copy starts without covered entries") {
   servers.start(1);
   CHECK(read_until_answered(servers, 1, "a").body == "precious");
   CHECK(read_until_answered(servers, 1, "b").body == "later");
-  CHECK(has(servers.log_of(1), "wrote the log anew"));
+  servers.await_in_log(1, "wrote the log anew");
   servers.stop(1);
   CHECK(kvnode_log("verify", servers.data_dir(1)).status == 0);
 }

@@ -289,10 +289,8 @@ TEST_CASE("a lone member warns of a certificate that peers would refuse") {
     else if (x.ends_with("/ca.crt"))
       x = other.certificates() + "/ca.crt";
   process child{kvnode};
-  await("the start", [&] {
-    return servers.log_of(1).find("serves HTTP") != std::string::npos;
-  });
-  CHECK(servers.log_of(1).find("would refuse") != std::string::npos);
+  servers.await_in_log(1, "serves HTTP");
+  servers.await_in_log(1, "would refuse");
 }
 
 TEST_CASE("each port serves only what its flag of etcd says") {

@@ -217,9 +217,7 @@ TEST_CASE_FIXTURE(hostile_fixture, "members of another cluster are refused") {
   alone.start(1);
   alone.await_leader();
   CHECK(alone.client(1).put("/kv/steady", "strange").status == 204);
-  await("the stranger to log that it waits", [&] {
-    return strangers.log_of(1).find("waiting for member") != std::string::npos;
-  });
+  strangers.await_in_log(1, "waiting for member");
   CHECK(stranger.running());
   CHECK(strangers.client(1).get("/health").status == 503);
   await("a write", [&] { return writer->done > 0; });

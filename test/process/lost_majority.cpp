@@ -124,9 +124,7 @@ TEST_CASE("two of five members serve again by the printed commands, and the "
     servers.start(id);
   CHECK(read_until_answered(servers, 1, "lost").body == "old");
   CHECK(read_until_answered(servers, 1, "k0").body == "old");
-  await("a refusal", [&] {
-    return servers.log_of(2).find("refused a connection") != std::string::npos;
-  });
+  servers.await_in_log(2, "refused a connection");
   CHECK(read_until_answered(servers, 2, "k0").body == "new");
   CHECK(servers.status(2)->at("cluster_id") == before.at("cluster_id"));
   // An operator who repeats the commands does no harm.
@@ -290,9 +288,7 @@ TEST_CASE("a recovery that goes back also considers the folders of repairs") {
   // This cluster elects no leader, so its members have no entries.
   cluster next{{.args = {"--election-timeout", "600s"}}};
   next.start_all();
-  await("the next cluster", [&] {
-    return next.log_of(2).find("joined cluster") != std::string::npos;
-  });
+  next.await_in_log(2, "joined cluster");
   next.kill_all();
   // A repair had set the full copy aside, and had fetched only a part again.
   auto home = next.data_dir(2);
@@ -326,10 +322,7 @@ TEST_CASE("a member joins the new cluster although the old one would readmit "
   REQUIRE(done.status == 0);
   auto second = done.text.find("\nMember 5, on");
   follow_instructions(servers, done.text.substr(second));
-  await("the old cluster to find the empty directory", [&] {
-    return servers.log_of(5).find("was started for cluster")
-           != std::string::npos;
-  });
+  servers.await_in_log(5, "was started for cluster");
   follow_instructions(servers, done.text.substr(0, second));
   await_voters(servers, 4, 2);
   CHECK(read_until_answered(servers, 5, "a").body == "old");

@@ -192,10 +192,7 @@ TEST_CASE("with the id of its cluster, member 1 founds no second one") {
   servers.wipe(1);
   // It is alone in its list, does not listen first, and nobody else is up.
   servers.start(1);
-  await("member 1 to wait", [&] {
-    return servers.log_of(1).find("waiting for a member of cluster " + id)
-           != std::string::npos;
-  });
+  servers.await_in_log(1, "waiting for a member of cluster " + id);
   servers.start(2);
   servers.start(3);
   await_voters(servers, 1, {1, 2, 3});
@@ -221,10 +218,7 @@ TEST_CASE("members say so while another one announces a wrong address") {
   auto start_wrongly = [&] {
     process child{kvnode};
     await("a finding", warns);
-    await("a line in the log", [&] {
-      return servers.log_of(1).find("announces, " + nowhere)
-             != std::string::npos;
-    });
+    servers.await_in_log(1, "announces, " + nowhere);
   };
   start_wrongly();
   start_wrongly();
@@ -257,8 +251,7 @@ TEST_CASE(
     CHECK(health().value("warning", "").find(text) != std::string::npos);
     CHECK(servers.client(1).get("/explain").body.find("wrong_member_list")
           != std::string::npos);
-    await("a line in the log",
-          [&] { return servers.log_of(1).find(text) != std::string::npos; });
+    servers.await_in_log(1, text);
     return child;
   };
   kvnode.args.insert(kvnode.args.end(), {"--listen", address_of(servers, 1)});

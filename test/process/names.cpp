@@ -187,5 +187,6 @@ TEST_CASE("a cluster forms if each member's own name resolves to loopback") {
   for (auto& x : members)
     await("a leader", [&] { return x->is_healthy(); });
   for (auto& x : members)
-    CHECK(x->says("listening for other members at 0.0.0.0:"));
+    await("a line in the log",
+          [&] { return x->says("listening for other members at 0.0.0.0:"); });
 }

@@ -97,9 +97,7 @@ TEST_CASE("a member that lost its directory does not vote and logs that") {
   CHECK(status.at("commit_index") == 0);
   auto health = servers.client(wiped).get("/health");
   CHECK(health.status == 503);
-  await("the member to log that", [&] {
-    return servers.log_of(wiped).find("lost") != std::string::npos;
-  });
+  servers.await_in_log(wiped, "lost");
   MESSAGE("its /health: " << servers.client(wiped).get("/health").body);
   // With one more member down no member may win: the wiped one has no vote.
   CHECK(servers.client(third).put("/kv/a", "c").status == 204);

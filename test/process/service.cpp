@@ -105,9 +105,7 @@ TEST_CASE("each line for the journal begins with its priority") {
   kvnode.environment.push_back(
     fmt::format("JOURNAL_STREAM={}:{}", journal.st_dev, journal.st_ino));
   process child{kvnode};
-  await("a warning", [&] {
-    return servers.log_of(1).find(" warning ") != std::string::npos;
-  });
+  servers.await_in_log(1, " warning ");
   // For an error: the port is in use.
   REQUIRE(process{kvnode}.wait(seconds(15)));
   child.kill();

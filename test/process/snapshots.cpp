@@ -76,9 +76,7 @@ TEST_CASE("a member that lacks compacted entries catches up by a snapshot") {
         [&] { return field_of(servers, leader, "first_index") > 300; });
   servers.start(away);
   servers.await_equal();
-  await("the snapshot in the log", [&] {
-    return servers.log_of(away).find("received snapshot") != std::string::npos;
-  });
+  servers.await_in_log(away, "received snapshot");
   // From then on it is like the others.
   write_many(servers, away, 50, 10, 10);
   servers.await_equal();

@@ -406,9 +406,7 @@ TEST_CASE("a running member writes a removed file of values anew") {
   };
   SUBCASE("and says when it is done") {
     remove_files();
-    await("the all-clear", [&] {
-      return mentions(servers.log_of(1), "all of its files of values again");
-    });
+    servers.await_in_log(1, "all of its files of values again");
     servers.kill(1);
   }
   SUBCASE("before it stops") {
@@ -464,9 +462,7 @@ TEST_CASE("the values of a shortened new file come from the log") {
   fs::resize_file(servers.data_dir(1) + "/machine-state/2.values", 0);
   // Must not make the loss final.
   servers.client(1).post("/snapshot");
-  await("the restart", [&] {
-    return mentions(servers.log_of(1), "the log still has these values");
-  });
+  servers.await_in_log(1, "the log still has these values");
   writer.check(servers, 1);
 }
 
@@ -492,8 +488,7 @@ TEST_CASE("a member without a leader replaces a removed file, too") {
   store_two_values(servers);
   servers.kill_all();
   servers.start(1);
-  await("the checkpoint",
-        [&] { return mentions(servers.log_of(1), "has loaded snapshot"); });
+  servers.await_in_log(1, "has loaded snapshot");
   for (auto& x : value_files(servers, 1))
     fs::remove(x);
   CHECK(servers.stop(1, seconds(90)).code == 0);

@@ -251,6 +251,13 @@ std::string cluster::log_of(size_t id) const {
   return {std::istreambuf_iterator<char>{in}, {}};
 }
 
+void cluster::await_in_log(size_t id, const std::string& text) const {
+  auto has_text = [&] { return log_of(id).find(text) != std::string::npos; };
+  if (!wait_until(has_text, seconds(30)))
+    throw failure{"member " + std::to_string(id) + " did not log '" + text
+                  + "'. Its log:\n" + log_of(id)};
+}
+
 http_client cluster::client(size_t id, milliseconds limit) const {
   return http_client{http_port(id), limit, access_};
 }

@@ -127,8 +127,11 @@ public:
   std::string list(size_t id) const;
   /// The command line of a member.
   command command_of(size_t id) const;
-  /// The whole log of a member, over all its starts.
+  /// The whole log of a member, over all its starts. A running member writes
+  /// its lines a moment after their events, so use `await_in_log` for those.
   std::string log_of(size_t id) const;
+  /// @throws failure if the text does not appear in the log of a member.
+  void await_in_log(size_t id, const std::string& text) const;
 
   /// The certificate and the token of `client`.
   const client_access& access() const {
