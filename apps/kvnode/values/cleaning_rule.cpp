@@ -12,6 +12,12 @@ constexpr uint64_t largest_full_file = 256 << 20;
 /// Beyond this number, small files are joined even without garbage. Each start begins a file.
 constexpr size_t many_files = 2 * files_of_store;
 
+/// A shrink leaves a file alone whose garbage is less than this part of it.
+constexpr uint64_t negligible_part = 32;
+
+/// While the disk is tight, the cleaner does so with this part.
+constexpr uint64_t tolerated_part = 8;
+
 double fullness(const file_usage& x) {
   return static_cast<double>(x.live)
          / static_cast<double>(std::max<uint64_t>(x.size, 1));
@@ -41,6 +47,21 @@ file_run with_neighbors(std::span<const file_usage> files, size_t chosen,
 uint64_t full_file_size(uint64_t live_bytes, uint64_t least) {
   return std::max(least,
                   std::min(live_bytes / files_of_store, largest_full_file));
+}
+
+bool must_replace(const file_usage& x, bool is_tight, bool shrinks) {
+  auto garbage = x.size - x.live;
+  return x.must_go || (is_tight && garbage > x.size / tolerated_part)
+         || (shrinks && garbage > x.size / negligible_part);
+}
+
+bool must_end_tail(const file_usage& x, uint64_t live_bytes, uint64_t least,
+                   bool is_tight) {
+  auto garbage = x.size - x.live;
+  // After a large delete, the tail may be larger than all that is left.
+  return x.must_go || (is_tight && garbage > least / 4)
+         || (garbage > x.live && garbage > 2 * least
+             && x.size > 2 * full_file_size(live_bytes, 0));
 }
 
 file_run next_to_clean(std::span<const file_usage> files, uint64_t full_size,

@@ -28,6 +28,16 @@ struct file_run {
 /// hundred files.
 uint64_t full_file_size(uint64_t live_bytes, uint64_t least);
 
+/// Returns whether a file has to be replaced, however little garbage the other files have.
+/// @param is_tight Whether the disk is close to its reserve.
+/// @param shrinks  Whether an operator has asked for the space of this file's garbage.
+bool must_replace(const file_usage& x, bool is_tight, bool shrinks);
+
+/// Returns whether the file that still grows has to end early, so that it can be cleaned.
+/// The sizes are those that `full_file_size` takes.
+bool must_end_tail(const file_usage& x, uint64_t live_bytes, uint64_t least,
+                   bool is_tight);
+
 /// Returns the files whose living values are to be copied next; none if all may stay. Garbage is
 /// left alone while it takes less than half as much space as the living values.
 /// @param files In the order of their values, without the one that still grows.

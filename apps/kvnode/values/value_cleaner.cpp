@@ -19,12 +19,6 @@ namespace kvnode {
 
 namespace {
 
-/// `shrink` leaves a file alone whose garbage is less than this part of it.
-constexpr uint64_t negligible_part = 32;
-
-/// While the disk is tight, the cleaner does so with this part.
-constexpr uint64_t tolerated_part = 8;
-
 /// One step reads so many blocks of a file.
 constexpr uint64_t blocks_in_step = 4;
 
@@ -153,19 +147,12 @@ bool value_store::choose_sources() {
   for (auto& [position, x] : segments_) {
     file_usage usage{x.size, x.stored_bytes - x.dead_bytes, x.is_lost};
     live += usage.live;
-    auto garbage = usage.size - usage.live;
     if (position == tail_position_) {
-      // After a large delete, the tail may be larger than all that is left.
-      ends_tail
-        = usage.must_go || (is_tight && garbage > cfg_.least_file_bytes / 4)
-          || (garbage > usage.live && garbage > 2 * cfg_.least_file_bytes
-              && usage.size > 2 * full_file_size(live, 0));
+      ends_tail = must_end_tail(usage, live, cfg_.least_file_bytes, is_tight);
       continue;
     }
-    usage.must_go = usage.must_go
-                    || (is_tight && garbage > usage.size / tolerated_part)
-                    || (round > std::max(x.round, finished_round_)
-                        && garbage > usage.size / negligible_part);
+    auto shrinks = round > std::max(x.round, finished_round_);
+    usage.must_go = must_replace(usage, is_tight, shrinks);
     positions.push_back(position);
     files.push_back(usage);
     if (has_failed || (spares_listed && folder_->keeps(x.file->number)))

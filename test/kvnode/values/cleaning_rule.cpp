@@ -8,6 +8,25 @@
 
 using namespace kvnode;
 
+TEST_CASE("a tight disk tolerates little garbage, and a shrink hardly any") {
+  CHECK_FALSE(must_replace({800, 100}, false, false));
+  CHECK_FALSE(must_replace({800, 700}, true, false));
+  CHECK(must_replace({800, 699}, true, false));
+  CHECK_FALSE(must_replace({800, 775}, true, true));
+  CHECK(must_replace({800, 774}, false, true));
+  CHECK(must_replace({800, 800, true}, false, false));
+}
+
+TEST_CASE("the last file ends early if it holds on to much garbage") {
+  CHECK_FALSE(must_end_tail({400, 300}, 300, 400, true));
+  CHECK(must_end_tail({400, 299}, 299, 400, true));
+  CHECK_FALSE(must_end_tail({800, 0}, 0, 400, false));
+  CHECK(must_end_tail({801, 0}, 0, 400, false));
+  // In a large store, that is the usual size of a file.
+  CHECK_FALSE(must_end_tail({801, 0}, 64'000, 400, false));
+  CHECK(must_end_tail({400, 400, true}, 400, 400, false));
+}
+
 TEST_CASE("the cleaner takes the files that free the most for the least") {
   struct row {
     const char* claim;
