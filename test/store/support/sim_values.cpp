@@ -9,12 +9,15 @@
 namespace kvnode::testing {
 
 sim_values::sim_values(raft::testing::sim_cluster& sim, raft::server_id id,
-                       tally& seen)
+                       tally& seen, std::optional<value_settings> sizes)
   : files(sim.rng()()),
     sim_(sim),
     id_(id),
-    seen_(seen) {
-  files.is_full = [&sim, id] { return sim.disk(id).is_full(); };
+    seen_(seen),
+    sizes_(std::move(sizes)) {
+  files.is_full = [this] {
+    return sim_.disk(id_).is_full() || files.size() >= files.capacity;
+  };
 }
 
 std::shared_ptr<value_folder> sim_values::open() {
@@ -27,21 +30,19 @@ std::shared_ptr<value_folder> sim_values::open() {
   stop();
   tasks_ = std::make_shared<task_queues>();
   auto longest = draw(4) == 0 ? 20'000 : 500;
-  auto runner = [this, draw, longest, weak = std::weak_ptr{tasks_}](
-                  disk_lane lane, std::function<void()> task) {
+  auto cfg = sizes_.value_or(
+    value_settings{.recent_bytes = 64U << (2 * draw(3)),
+                   .block_bytes = 32,
+                   .least_file_bytes = 256U << (2 * draw(4))});
+  cfg.runner = [this, draw, longest, weak = std::weak_ptr{tasks_}](
+                 disk_lane lane, std::function<void()> task) {
     if (auto tasks = weak.lock()) {
       tasks->post(lane, std::move(task));
       run_later(tasks, lane, microseconds{1 + draw(longest)});
     }
   };
-  return std::make_shared<value_folder>(
-    files.mount(), value_settings{.runner = runner,
-                                  .recent_bytes = 64U << (2 * draw(3)),
-                                  .block_bytes = 32,
-                                  .least_file_bytes = 256U << (2 * draw(4)),
-                                  .on_failure = [this](const std::string& why) {
-                                    sim_.rules().complain(why);
-                                  }});
+  cfg.on_failure = [this](const std::string& x) { sim_.rules().complain(x); };
+  return std::make_shared<value_folder>(files.mount(), std::move(cfg));
 }
 
 void sim_values::run_later(const std::shared_ptr<task_queues>& tasks,

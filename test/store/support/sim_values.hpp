@@ -5,6 +5,7 @@
 #include "store/support/true_history.hpp"
 
 #include <memory>
+#include <optional>
 
 namespace kvnode::testing {
 
@@ -12,7 +13,9 @@ namespace kvnode::testing {
 /// Blocks and files are tiny, so that a short run fills and cleans many.
 class sim_values {
 public:
-  sim_values(raft::testing::sim_cluster& sim, raft::server_id id, tally& seen);
+  /// @param sizes Those of blocks, files and the memory; otherwise each start draws its own.
+  sim_values(raft::testing::sim_cluster& sim, raft::server_id id, tally& seen,
+             std::optional<value_settings> sizes);
 
   /// Returns the folder for a new process, and ends the work of the one before. Every other
   /// time, the disk has lost its power meanwhile, whatever has happened to the log.
@@ -34,6 +37,7 @@ private:
   raft::testing::sim_cluster& sim_;
   raft::server_id id_;
   tally& seen_;
+  std::optional<value_settings> sizes_;
   std::shared_ptr<task_queues> tasks_;
 };
 

@@ -205,6 +205,7 @@ store_cluster::store_cluster(uint64_t seed, history_limits limits,
                              tally& counts, const store_options& options)
   : seen(counts),
     truth(limits, counts, [this](const std::string& x) { complain(x); }),
+    value_sizes_(options.value_sizes),
     sim(settings_for(seed, limits, options)) {
   // nop
 }
@@ -265,7 +266,8 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
 }
 
 sim_values& store_cluster::values_of(raft::server_id id) {
-  return values_.try_emplace(sim.disk(id).incarnation(), sim, id, seen)
+  return values_
+    .try_emplace(sim.disk(id).incarnation(), sim, id, seen, value_sizes_)
     .first->second;
 }
 

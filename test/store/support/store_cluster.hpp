@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,8 @@ struct store_options {
   bool real_files = false;
   /// As in `machine_probe`. It reads a whole view for each query.
   bool compares_states = true;
+  /// As in the constructor of `sim_values`.
+  std::optional<value_settings> value_sizes{};
 };
 
 /// A simulated cluster whose members run the real store with its files, jobs and hub of watches.
@@ -123,6 +126,7 @@ private:
                                                const store_options& options);
 
   std::map<raft::server_id, std::weak_ptr<store_process>> processes_;
+  std::optional<value_settings> value_sizes_;
   std::map<raft::incarnation_t, sim_values> values_;
   /// Between the creation of a member's store and that of its jobs.
   std::shared_ptr<store_process> starting_;

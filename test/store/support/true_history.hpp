@@ -62,6 +62,11 @@ public:
     return states_.empty() ? version_t{} : states_.rbegin()->first;
   }
 
+  /// The last entry that any member has applied.
+  raft::index_t last_entry() const {
+    return last_;
+  }
+
   version_t compacted() const {
     return compacted_;
   }

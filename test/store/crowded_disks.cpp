@@ -1,0 +1,151 @@
+// Clusters of kvnode's store whose disks other programs fill and free (README.md).
+
+#include "caf/raft/testing/same_everywhere.hpp"
+#include "kvnode/capacity/shares.hpp"
+#include "seeds.hpp"
+#include "store/support/store_cluster.hpp"
+
+#include <doctest/doctest.h>
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <string>
+
+using namespace kvnode;
+using namespace kvnode::testing;
+using namespace std::chrono_literals;
+
+namespace {
+
+using raft::server_id;
+
+/// Holds the living values and the reserve, but less than the values that may wait in memory.
+constexpr uint64_t least_freed = 80'000;
+
+store_options options_of(uint64_t seed) {
+  store_options result{.compares_states = false,
+                       .value_sizes = value_settings{.recent_bytes = 32 << 10,
+                                                     .block_bytes = 512,
+                                                     .least_file_bytes = 8192}};
+  result.group.frees_space = adds_no_data;
+  result.group.snapshot_entries = seed % 2 == 0 ? 100 : 100'000;
+  return result;
+}
+
+class crowded_cluster {
+public:
+  crowded_cluster(uint64_t seed, tally& seen)
+    : cluster_(seed, {.bytes = 4000}, seen, options_of(seed)) {
+    sim_.start_all();
+    sim_.run_for(5s);
+    cluster_.repeat(20ms, [this] {
+      if (writes_ && has_short_history())
+        write_something();
+      return true;
+    });
+  }
+
+  void fill_and_free() {
+    auto id = cluster_.any_member();
+    auto& files = cluster_.values_of(id).files;
+    writes_ = true;
+    sim_.run_for(cluster_.draw(2000) * 1ms);
+    files.capacity = files.size() + cluster_.draw(3) * 4000;
+    // Then checkpoints fail, too.
+    if (cluster_.draw(2) == 0)
+      sim_.fill_disk(id, 4 << 20);
+    sim_.run_for(cluster_.draw(6000) * 1ms);
+    count_troubles(id);
+    sim_.clear_disk(id);
+    files.capacity = files.size() + least_freed + cluster_.draw(least_freed);
+    sim_.run_for(cluster_.draw(2) * 1s);
+    writes_ = false;
+    require_recovery(id);
+  }
+
+  void check_states() {
+    sim_.run_for(60s);
+    same_everywhere(sim_, only_group, encode_request(describe_store{}),
+                    cluster_.running_voters());
+  }
+
+private:
+  value_store& values(server_id id) {
+    return *cluster_.process(id)->content->state()->values;
+  }
+
+  /// Clients compact what was applied, and wait for that. So the living values
+  /// are few at each place in the log, however slow the disks are.
+  bool has_short_history() {
+    auto leader = sim_.leader();
+    if (!leader)
+      return false;
+    auto newest = cluster_.truth.newest();
+    if (cluster_.draw(4) == 0) {
+      cluster_.truth.allow_compaction(newest);
+      // `ask` would take an equal command of a job for a repetition.
+      raft::post_from_outside(
+        cluster_.process(leader)->group,
+        raft::submit{.payload = encode_request(compact_history{newest})});
+    }
+    return sim_.view(leader).commit_index <= cluster_.truth.last_entry() + 4;
+  }
+
+  /// Most bytes soon become garbage, and some in each file live for long.
+  void write_something() {
+    auto is_large = cluster_.draw(4) != 0;
+    auto key = is_large ? fmt::format("large/{}", cluster_.draw(8))
+                        : fmt::format("small/{}", cluster_.draw(60));
+    auto value = fmt::format("{:>{}}", ++last_number_, is_large ? 1000 : 100);
+    if (auto at = cluster_.any_member(); values(at).admits(value.size()))
+      cluster_.ask(at, transaction{.success = {put_key{key, value}}});
+  }
+
+  void count_troubles(server_id id) {
+    auto why = values(id).trouble();
+    cluster_.seen["values wait in memory"] += why.writing.empty() ? 0 : 1;
+    cluster_.seen["cleaner fails"] += why.cleaning.empty() ? 0 : 1;
+    cluster_.seen["commands wait"] += values(id).has_room() ? 0 : 1;
+  }
+
+  void require_recovery(server_id id) {
+    auto require = [&](const char* what, auto holds) {
+      auto is_in_time = sim_.run_until(holds, 120s);
+      auto why = values(id).trouble();
+      REQUIRE_MESSAGE(is_in_time,
+                      fmt::format("member {} does not {}: {}; {}", id.value,
+                                  what, why.writing, why.cleaning));
+    };
+    require("catch up", [&, needed = cluster_.truth.newest()] {
+      return cluster_.process(id)->content->present().newest >= needed;
+    });
+    require("admit values", [&] { return values(id).admits(1000); });
+    std::optional<raft::errc> result;
+    sim_.snapshot(id, only_group, 60s, [&](auto& x) { result = x.code; });
+    require("take a checkpoint", [&] { return result == raft::errc::none; });
+  }
+
+  bool writes_ = false;
+  uint64_t last_number_ = 0;
+  store_cluster cluster_;
+  raft::testing::sim_cluster& sim_ = cluster_.sim;
+};
+
+} // namespace
+
+TEST_CASE("a member goes on when a part of its full disk is freed") {
+  seed_range seeds{"space", 6};
+  tally seen;
+  seeds.run([&](uint64_t seed) {
+    crowded_cluster cluster{seed, seen};
+    for (auto i = 0; i < 4; ++i)
+      cluster.fill_and_free();
+    cluster.check_states();
+  });
+  MESSAGE(summary_of(seen));
+  if (seeds.is_representative())
+    for (std::string what :
+         {"values wait in memory", "cleaner fails", "commands wait"})
+      CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
+}
