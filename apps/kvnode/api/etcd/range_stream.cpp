@@ -83,11 +83,14 @@ private:
     for (const auto& record : records)
       fill_record(*response.mutable_range_response()->add_kvs(), record);
     sent_ += records.size();
-    if (records.empty() || rest_.keys.end.empty() || sent_ == rest_.limit)
+    if (records.empty() || sent_ == rest_.limit)
+      return end_with(response);
+    auto next = std::string{records.back().key} + '\0';
+    // The client may have no right to a key beyond its range.
+    if (!rest_.keys.contains(next))
       return end_with(response);
     reply(response);
-    next_key_ = records.back().key;
-    rest_.keys.key = next_key_ += '\0';
+    rest_.keys.key = next_key_ = std::move(next);
     awaits_room_ = !start_.channel.has_room();
     if (!awaits_room_)
       ask_next_page();

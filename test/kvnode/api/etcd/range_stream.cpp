@@ -84,6 +84,14 @@ TEST_CASE_FIXTURE(stream_fixture,
   }
 }
 
+TEST_CASE_FIXTURE(stream_fixture, "RangeStream reads nothing beyond its end") {
+  // From "a" up to and with "a". The client may have no right to the next key.
+  begin("RangeStream", R"({"range_end":"YQA="})");
+  channel->settle();
+  CHECK(channel->end == grpc_code::ok);
+  CHECK(channel->requests.size() == 1);
+}
+
 TEST_CASE_FIXTURE(stream_fixture,
                   "RangeStream refuses sorting, filters and foreign keys") {
   for (auto fields :
