@@ -12,12 +12,17 @@
 #include <boost/algorithm/string/split.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <vector>
 
 namespace kvnode::etcd {
 
 namespace {
+
+/// A linearizable MemberList waits for a change that is under way.
+constexpr int attempts_for_commit = 100;
+constexpr std::chrono::milliseconds pause_for_commit{50};
 
 /// Calls `then` with the status of this member, or fails the call.
 template <class Then>
@@ -107,18 +112,34 @@ void with_members(rpc& call, const members_handler& then) {
   });
 }
 
-void list_members(rpc& call) {
-  with_members(call, [&call](auto& all, auto& store) {
-    auto list = list_of_members(call, all, store);
-    // Go's client replaces its endpoints by those of the named voters, even by none.
-    auto is_named_voter = [](auto& x) {
-      return !x.islearner() && !x.name().empty();
-    };
-    if (is_learner(all, call.start().facts.member) && !list.members().empty()
-        && std::ranges::none_of(list.members(), is_named_voter))
-      return call.fail({grpc_code::unavailable,
-                        "this member does not know how to reach any voter"});
-    call.reply(list);
+void reply_with_members(rpc& call, const raft::configuration& all,
+                        const store_result& store) {
+  auto list = list_of_members(call, all, store);
+  // Go's client replaces its endpoints by those of the named voters, even by none.
+  auto is_named_voter = [](auto& x) {
+    return !x.islearner() && !x.name().empty();
+  };
+  if (is_learner(all, call.start().facts.member) && !list.members().empty()
+      && std::ranges::none_of(list.members(), is_named_voter))
+    return call.fail({grpc_code::unavailable,
+                      "this member does not know how to reach any voter"});
+  call.reply(list);
+}
+
+/// The status has the newest list in the log, which a later leader may still undo.
+/// @pre This member has caught up.
+void list_committed_members(rpc& call, int attempts = attempts_for_commit) {
+  describe_member(call, [&call, attempts](const raft::status& status,
+                                          const store_result& store) {
+    if (status.members.value && status.members.index <= status.commit_index)
+      reply_with_members(call, *status.members.value, store);
+    else if (attempts > 1)
+      call.after(pause_for_commit, [&call, attempts] {
+        list_committed_members(call, attempts - 1);
+      });
+    else
+      call.fail({grpc_code::unavailable,
+                 "a change of the members is not committed yet"});
   });
 }
 
@@ -215,9 +236,11 @@ void change_address(
 
 void serve_members(rpc& call, pb::MemberListRequest& x) {
   if (x.linearizable())
-    call.catch_up([&call] { list_members(call); });
+    call.catch_up([&call] { list_committed_members(call); });
   else
-    list_members(call);
+    with_members(call, [&call](auto& all, auto& store) {
+      reply_with_members(call, all, store);
+    });
 }
 
 void serve_add_member(rpc& call, pb::MemberAddRequest& x) {

@@ -445,6 +445,41 @@ TEST_CASE_FIXTURE(api_fixture, "status and probe tell that writes hang") {
   CHECK(post("maintenance/status", "").find("errors") != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(api_fixture,
+                  "a linearizable MemberList has only committed members") {
+  auto only = [](uint64_t id) {
+    raft::configuration result;
+    result.members.emplace_back().id = raft::server_id{id};
+    result.voters = {raft::server_id{2}};
+    return std::make_shared<raft::configuration>(result);
+  };
+  auto pass_time = [&] {
+    channel->alarm.reset();
+    running->on_alarm();
+    channel->settle();
+  };
+  status.commit_index = raft::index_t{7};
+  status.members = {raft::index_t{8}, only(6)};
+  CHECK(post("cluster/member/list", "").find(R"("ID":"6")") != ""sv.npos);
+  post("cluster/member/list", R"({"linearizable":true})");
+  REQUIRE(channel->sent.empty());
+  SUBCASE("the change is undone") {
+    channel->report.value.members = {raft::index_t{1}, only(5)};
+    pass_time();
+    CHECK(channel->sent.at(0).find(R"("ID":"5")") != ""sv.npos);
+  }
+  SUBCASE("the change is committed") {
+    channel->report.value.commit_index = raft::index_t{8};
+    pass_time();
+    CHECK(channel->sent.at(0).find(R"("ID":"6")") != ""sv.npos);
+  }
+  SUBCASE("the change stays open") {
+    for (auto i = 0; i < 1000 && channel->alarm; ++i)
+      pass_time();
+    CHECK(channel->status == 503);
+  }
+}
+
 TEST_CASE_FIXTURE(api_fixture, "an open call ends with its token") {
   token = "old";
   for (const auto* path :
