@@ -2,6 +2,8 @@
 
 #include "fixtures/server_fixture.hpp"
 
+#include <set>
+
 using namespace net;
 
 namespace {
@@ -110,6 +112,23 @@ TEST_CASE("a role knows what the log has reported to the one before it") {
   auto events = subscriber.take<group_event>();
   REQUIRE(!events.empty());
   CHECK(events.back().commit_index == index_t{1});
+}
+
+TEST_CASE("runs with the same seed give their requests and tenures other ids") {
+  std::set<request_id> requests;
+  std::set<tenure_id> tenures;
+  for (uint64_t run : {0x1234'5678U, 0x8765'4321U}) {
+    server_fixture it{
+      {}, [] { return std::make_unique<testing::sample_store>(); }, run};
+    it.begin();
+    it.follow(2, 1);
+    it.submit(request_kind::query, "get a");
+    requests.insert(it.sent<read_index>(2).at(0).id);
+    it.run_for(3 * settings{}.election_timeout);
+    tenures.insert(it.sent<request_vote>(3).at(0).tenure);
+  }
+  CHECK(requests.size() == 2);
+  CHECK(tenures.size() == 2);
 }
 
 TEST_CASE("a read that the leader refused is not repeated at once") {

@@ -66,7 +66,7 @@ struct node_settings {
   /// running. Only a guard against mistakes: a higher limit costs nothing.
   unsigned max_groups = 1'000'000;
   /// The seed of random choices, such as timeouts. Zero means a random seed. The ids of
-  /// directories and clusters are always random.
+  /// directories, clusters and requests are always random.
   uint64_t seed = 0;
   log_sink log{};
   /// Used instead of `log` if set: also tells which group a line is about.

@@ -206,11 +206,9 @@ std::string relay_address(server_id node) {
 
 relay start_relay(const server_setup& node, uint64_t seed) {
   auto& sys = node.node.home_system();
-  // A node may get the answers for its last run, and its seed may be fixed.
-  seed ^= static_cast<uint64_t>(sys.clock().now().time_since_epoch().count());
   auto router = spawn_group_router(sys);
   auto hub = spawn_at<relay_state>(sys, io_thread_if_any(sys), node.me.id,
-                                   router, seed);
+                                   router, seed ^ node.run);
   router->attach_functor([hub] { post_from_outside(hub, stop{}); });
   post_from_outside(node.node, use_relay{hub});
   return {router, [hub](const dial_remote& x) { post_from_outside(hub, x); }};

@@ -101,8 +101,7 @@ private:
   /// Spawns the actors of the node, and binds its address.
   result_of<done> run(std::shared_ptr<storage::log_store> store,
                       std::shared_ptr<storage::snapshot_store> snapshots,
-                      const std::shared_ptr<tls_context>& certificate,
-                      uint64_t seed);
+                      const std::shared_ptr<tls_context>& certificate);
 
   /// Keeps the certificate up to date, if there is one, and the data directory complete.
   void watch_files(const std::shared_ptr<tls_context>& certificate);

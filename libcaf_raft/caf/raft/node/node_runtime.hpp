@@ -24,7 +24,7 @@ struct node_runtime_settings {
   /// too.
   node_setup node;
   /// The part of their setup that all servers share. The caller sets only its
-  /// callbacks.
+  /// callbacks and `run`.
   server_setup server;
   /// Where actors run that may block: the log, its reader, the snapshotter, and
   /// all other appliers.

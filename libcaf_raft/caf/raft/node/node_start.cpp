@@ -118,12 +118,18 @@ logger logger_of(const node_settings& cfg) {
   return {std::move(sink), {}};
 }
 
+uint64_t draw_at_random() {
+  std::random_device device;
+  return (uint64_t{device()} << 32) ^ device();
+}
+
 node_runtime_settings runtime_settings_of(const node_settings& cfg,
-                                          const logger& say, uint64_t seed) {
+                                          const logger& say) {
   node_runtime_settings result;
   take_bootstrap_settings(result.node, cfg);
   result.node.is_listening = false;
-  result.node.seed = seed;
+  result.node.seed = cfg.seed != 0 ? cfg.seed : draw_at_random();
+  result.server.run = draw_at_random();
   result.node.balance_rate = cfg.balance_rate;
   result.node.say = say;
   result.node.place = placement::io_thread;
@@ -223,13 +229,12 @@ result_of<done> node::impl::start() {
     return repairs.error();
   // The cluster exists, so this member must not help to bootstrap another.
   cfg.join = cfg.join || *repairs > 0;
-  std::random_device device;
-  auto draw = [&] { return (uint64_t{device()} << 32) ^ device(); };
   // The incarnation never comes from the seed: it tells directories apart, and goes into the
   // id of a new cluster.
   storage::store_settings disk{.directory = cfg.data_dir,
                                .id = cfg.id,
-                               .incarnation = incarnation_t{draw() | 1},
+                               .incarnation
+                               = incarnation_t{draw_at_random() | 1},
                                .codec = stored_codec,
                                .map_size = cfg.map_bytes,
                                .reserve_bytes = reserve_of(cfg),
@@ -260,16 +265,14 @@ result_of<done> node::impl::start() {
   // Until `spawn_catalog`, neither health checks nor backups may overlook its groups.
   running->set_starting(stored_groups.contains(in_catalog::own_group));
   warn_of_wildcards(cfg, say);
-  return run(std::move(*store), std::move(*snapshots), *certificate,
-             cfg.seed != 0 ? cfg.seed : draw());
+  return run(std::move(*store), std::move(*snapshots), *certificate);
 }
 
 result_of<done>
 node::impl::run(std::shared_ptr<storage::log_store> store,
                 std::shared_ptr<storage::snapshot_store> snapshots,
-                const std::shared_ptr<tls_context>& certificate,
-                uint64_t seed) {
-  auto runtime = runtime_settings_of(cfg, say, seed);
+                const std::shared_ptr<tls_context>& certificate) {
+  auto runtime = runtime_settings_of(cfg, say);
   address = cfg.listen.empty() ? runtime.node.address : cfg.listen;
   certificates->add(certificate);
   runtime.server.certificate = [all = certificates] {

@@ -67,6 +67,9 @@ struct server_setup : catalog_setup {
   detail::site applier_place = placement::scheduled;
   detail::site role_place = placement::scheduled;
   uint64_t seed = 0;
+  /// Tells the runs of a node apart that have the same seed. It goes into each id that
+  /// answers repeat, since a run may get the answers for the one before.
+  uint64_t run = 0;
   election_limit limit{};
   /// Shared by all groups of the node.
   std::shared_ptr<election_count> elections
