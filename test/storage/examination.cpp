@@ -12,6 +12,8 @@
 
 #include <fcntl.h>
 #include <filesystem>
+#include <functional>
+#include <sys/resource.h>
 
 using namespace caf::raft;
 using namespace caf::raft::storage;
@@ -22,6 +24,16 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr size_t page = 4096;
+
+/// Runs a step during which no file can be opened.
+void without_descriptors(const std::function<void()>& step) {
+  rlimit usual{};
+  REQUIRE(getrlimit(RLIMIT_NOFILE, &usual) == 0);
+  rlimit none{0, usual.rlim_max};
+  setrlimit(RLIMIT_NOFILE, &none);
+  CHECK_NOTHROW(step());
+  setrlimit(RLIMIT_NOFILE, &usual);
+}
 
 bytes image_of(const std::string& path) {
   auto from = file::open(path, O_RDONLY);
@@ -453,12 +465,27 @@ TEST_CASE_FIXTURE(examined_directory,
   auto grown = voters({1, 2, 3});
   auto change = entry::make(index_t{3}, term_t{1}, grown,
                             plain_codec().encode(*grown));
-  auto write = [&] {
+  auto begin = [&] {
     auto store = open_store(settings);
     REQUIRE(store->bootstrap(cluster_id{3}, voters({1})));
     put(*store, appending(make_entries(1, 1, 2)));
-    put(*store, appending({change}));
+    return store;
   };
+  auto write = [&] { put(*begin(), appending({change})); };
+  SUBCASE("the disk had no room for a new file") {
+    auto store = begin();
+    fs::create_symlink("/dev/full", dir / "members.new");
+    put(*store, appending({change}));
+    store = nullptr;
+    fs::remove_all(dir / "log");
+  }
+  SUBCASE("there was no file descriptor for a while") {
+    auto store = begin();
+    without_descriptors([&] { put(*store, appending({change})); });
+    REQUIRE(store->restore_removed_files());
+    store = nullptr;
+    fs::remove_all(dir / "log");
+  }
   SUBCASE("the journal is lost") {
     write();
     fs::remove(dir / "journal");
@@ -478,6 +505,21 @@ TEST_CASE_FIXTURE(examined_directory,
   CHECK(!found.damage.empty());
   CHECK(found.owner.cluster == cluster_id{3});
   CHECK(found.groups.at(group).summary.members->voters == grown->voters);
+}
+
+TEST_CASE("a directory is marked even if no file can be created") {
+  using mark = std::pair<decltype(&mark_outdated), decltype(&why_outdated)>;
+  for (auto x : {mark{mark_outdated, why_outdated},
+                 mark{write_distrust, read_distrust}}) {
+    temp_dir dir;
+    {
+      auto locked = directory::open(dir.path());
+      without_descriptors([&] { x.first(dir.path(), "a reason"); });
+      CHECK_THROWS(directory::open(dir.path()));
+    }
+    auto locked = directory::open(dir.path());
+    CHECK(x.second(dir.path()));
+  }
 }
 
 TEST_CASE("an interrupted recovery leaves the old data or the new") {

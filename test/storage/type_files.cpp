@@ -111,3 +111,19 @@ TEST_CASE_FIXTURE(typed_directory, "a group gets a file of its own if that of "
                             group_id{7}));
   CHECK(std::filesystem::is_regular_file(dir / "8.types"));
 }
+
+TEST_CASE_FIXTURE(typed_directory, "a full disk refuses only changed types") {
+  auto fill = [&] {
+    std::filesystem::create_symlink("/dev/full", dir / "7.types.new");
+  };
+  SUBCASE("without a description") {
+    fill();
+    CHECK(start("  integer a\n").empty());
+  }
+  SUBCASE("with one") {
+    REQUIRE(start("  integer a\n").empty());
+    fill();
+    CHECK(start("  integer a\n").empty());
+    CHECK_FALSE(start("  integer a\n  string b\n").empty());
+  }
+}

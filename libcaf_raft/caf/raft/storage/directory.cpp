@@ -60,6 +60,7 @@ dev_t device_of(const fs::path& path) {
   return stat(path.c_str(), &info) == 0 ? info.st_dev : dev_t{};
 }
 
+constexpr auto lock_file = "LOCK";
 constexpr auto distrust_file = "DAMAGED";
 constexpr auto outdated_file = "OUTDATED";
 
@@ -81,13 +82,24 @@ std::vector<std::string> data_files(const std::string& directory) {
   return result;
 }
 
+/// The process ends next, so the mark must not depend on a free block, inode or file
+/// descriptor. Without these, it lacks the reason.
 void write_mark(const std::string& directory, const char* name,
                 const std::string& reason) {
-  auto to = file::open(fs::path{directory} / name,
-                       O_WRONLY | O_CREAT | O_TRUNC);
-  sync_directory(directory);
-  to.write_at(0, as_bytes(reason));
-  to.flush();
+  auto path = fs::path{directory} / name;
+  auto written = guarded([&] {
+    auto to = file::open(path, O_WRONLY | O_CREAT | O_TRUNC);
+    sync_directory(directory);
+    to.write_at(0, as_bytes(reason));
+    to.flush();
+  });
+  if (written)
+    return;
+  // The directory stays locked without this file.
+  if (!fs::exists(path))
+    give_name(fs::path{directory} / lock_file, path);
+  if (!guarded([&] { sync_directory(directory); }))
+    sync();
 }
 
 std::optional<std::string> read_mark(const std::string& directory,
@@ -95,7 +107,10 @@ std::optional<std::string> read_mark(const std::string& directory,
   auto path = fs::path{directory} / name;
   if (!fs::exists(path))
     return std::nullopt;
-  return path.string() + " says: " + read_whole(path).substr(0, 4096);
+  auto reason = read_whole(path).substr(0, 4096);
+  return path.string()
+         + (reason.empty() ? " exists, but its reason could not be written"
+                           : " says: " + reason);
 }
 
 std::string folder_in(const std::string& directory,
@@ -119,7 +134,7 @@ bool is_open_elsewhere(const std::string& directory) {
 directory directory::open(const std::string& path) {
   directory result;
   result.path_ = create(path).string();
-  auto lock = file::open(result.path_ + "/LOCK", O_RDWR | O_CREAT);
+  auto lock = file::open(fs::path{result.path_} / lock_file, O_RDWR | O_CREAT);
   std::lock_guard guard{holders_mutex};
   auto code = flock(lock.descriptor(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
   if (code != 0 && code != EWOULDBLOCK)
@@ -269,6 +284,7 @@ uint64_t finish_setting_aside(const std::string& directory,
 result_of<done> keep_types(const std::string& directory, group_id group,
                            const std::string& types, bool has_data,
                            group_id like) {
+  auto is_outdated = false;
   auto result = guarded([&]() -> result_of<done> {
     auto path = fmt::format("{}/{}.types", directory, group.value);
     auto found = read_whole(path);
@@ -287,6 +303,7 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     auto wanted = detail::merge_types(stored, types);
     if (wanted == found)
       return done{};
+    is_outdated = !stored.empty();
     auto twin = fmt::format("{}/{}.types", directory, like.value);
     // The other group may be dropped at this moment, by another thread.
     auto theirs = guarded([&] { return read_whole(twin); });
@@ -300,8 +317,11 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     sync_directory(directory);
     return done{};
   });
-  // A full disk must not keep a member from starting. The next start tries again.
-  return result || result.error().code != errc::no_space ? result : done{};
+  // A full disk must not keep a member from starting, unless its types have changed: the old
+  // description would let a later program misread the new data.
+  return result || is_outdated || result.error().code != errc::no_space
+           ? result
+           : done{};
 }
 
 } // namespace caf::raft::storage

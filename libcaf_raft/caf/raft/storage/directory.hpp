@@ -114,8 +114,8 @@ uint64_t finish_setting_aside(const std::string& directory,
                               const aside_folders& to);
 
 /// Compares the types of a group's state machine with the description that is
-/// kept beside its data. Durably replaces that by one that covers both, unless
-/// the disk is full.
+/// kept beside its data. Durably replaces that by one that covers both. On a full
+/// disk, a group that has no description yet goes without one.
 /// @param directory The data directory; this process must have locked it.
 /// @param types     See `state_machine::describe_types`. If empty, the stored
 ///                  description is removed: it could become wrong.

@@ -161,7 +161,8 @@ public:
   result_of<done> restore_removed_files() override {
     return attempt([&] {
       replace_lost_journal();
-      if (is_missing(std::filesystem::path{lmdb_.path()} / member_note_name))
+      if (owes_note_
+          || is_missing(std::filesystem::path{lmdb_.path()} / member_note_name))
         save_note();
     });
   }
@@ -249,7 +250,7 @@ private:
     if (!note_ || !owner().cluster || !lmdb_.is_in_place())
       return;
     note_->owner = owner();
-    write_member_note(lmdb_.path(), *note_, codec_);
+    owes_note_ = !write_member_note(lmdb_.path(), *note_, codec_);
   }
 
   void add_to_note(std::span<const log_write> batch) {
@@ -426,6 +427,8 @@ private:
   std::function<void(cluster_id)> on_bootstrap_;
   /// `nullopt` if the settings ask for none.
   std::optional<member_note> note_;
+  /// The last attempt to write it has failed.
+  bool owes_note_ = false;
   /// `nullopt` if the settings ask for none.
   std::optional<tail_journal> journal_;
   /// For each group the sum of the writes that are in the journal, but not in LMDB.

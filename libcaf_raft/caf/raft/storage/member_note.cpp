@@ -4,7 +4,9 @@
 #include "caf/raft/storage/file.hpp"
 
 #include <cerrno>
+#include <fcntl.h>
 #include <filesystem>
+#include <functional>
 
 // The file is one sealed record. Its body is the size of the record `identity`, which comes
 // next. Then each group has a `noted_group` and its configuration.
@@ -49,6 +51,19 @@ bytes encode_note(const member_note& x, const configuration_codec& codec) {
   return seal(member_note_name, size, tail);
 }
 
+/// Runs a step. Neither a full disk nor a flood of connections may end the member.
+bool has_resources_for(const std::function<void()>& step) {
+  try {
+    step();
+    return true;
+  } catch (const storage_error& why) {
+    if (why.why().code != errc::no_space && why.code() != EMFILE
+        && why.code() != ENFILE)
+      throw;
+    return false;
+  }
+}
+
 } // namespace
 
 bool member_note::covers(group_id group) {
@@ -60,11 +75,10 @@ bool member_note::add(const log_write& x) {
     return false;
   if (x.drops)
     return groups.erase(x.group) > 0;
-  if (x.base && x.base->members
-      && x.base->members_index >= groups[x.group].index)
+  auto result = x.base && x.base->members
+                && x.base->members_index >= groups[x.group].index;
+  if (result)
     groups[x.group] = {x.base->members_index, x.base->members};
-  // A compaction is also the time to write what a full disk has refused.
-  auto result = x.base.has_value();
   for (auto& y : x.append)
     if (y.configuration()) {
       groups[x.group] = {y.index(), y.configuration()};
@@ -81,21 +95,26 @@ std::optional<member_note> read_member_note(const std::string& directory,
   return result ? std::optional{std::move(*result)} : std::nullopt;
 }
 
-void write_member_note(const std::string& directory, const member_note& x,
+bool write_member_note(const std::string& directory, const member_note& x,
                        const configuration_codec& codec) {
   auto path = member_note_in(directory);
   auto content = encode_note(x, codec);
-  try {
+  auto replace = [&] {
     if (read_whole(path) == as_text(content))
       return;
     write_whole(path, content);
     sync_directory(directory);
-  } catch (const storage_error& why) {
-    // Neither a full disk nor a flood of connections may end the member.
-    if (why.why().code != errc::no_space && why.code() != EMFILE
-        && why.code() != ENFILE)
-      throw;
-  }
+  };
+  // The blocks of the old note nearly always suffice. A crash may tear this write, but a
+  // damaged note counts as missing, while an outdated one would be believed.
+  auto overwrite = [&] {
+    auto to = file::open(path, O_WRONLY | O_CREAT);
+    to.write_at(0, content);
+    to.shrink_to(content.size());
+    to.flush();
+    sync_directory(directory);
+  };
+  return has_resources_for(replace) || has_resources_for(overwrite);
 }
 
 } // namespace caf::raft::storage

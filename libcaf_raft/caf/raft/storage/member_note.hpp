@@ -32,9 +32,9 @@ struct member_note {
 std::optional<member_note> read_member_note(const std::string& directory,
                                             const configuration_codec& codec);
 
-/// Durably replaces the note, unless it has this content or the disk is full. Throws
-/// `storage_error`.
-void write_member_note(const std::string& directory, const member_note& x,
+/// Durably replaces the note, unless it has this content. Throws `storage_error`.
+/// @returns False if it lacks space or file descriptors.
+bool write_member_note(const std::string& directory, const member_note& x,
                        const configuration_codec& codec);
 
 } // namespace caf::raft::storage
