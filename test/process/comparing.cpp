@@ -139,4 +139,13 @@ TEST_CASE("a recovery does not use a member that has stopped as diverged") {
   REQUIRE(process{recover}.wait(seconds(120)));
   CHECK(has_text(contents_of(recover.log), "no directory has usable data"));
   CHECK(has_text(contents_of(recover.log), "its state differed"));
+  // A full disk leaves only a mark without a reason.
+  std::filesystem::resize_file(servers.data_dir(3) + "/DAMAGED", 0);
+  std::filesystem::remove(servers.data_dir(3) + "/machine-state/diverged");
+  recover.log = place.path() + "/second";
+  REQUIRE(process{recover}.wait(seconds(120)));
+  CHECK(has_text(contents_of(recover.log), "no directory has usable data"));
+  servers.start(3);
+  REQUIRE(servers.process(3).wait(seconds(60)));
+  CHECK(has_text(servers.log_of(3), "this member may have diverged"));
 }

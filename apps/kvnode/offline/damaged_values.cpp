@@ -68,7 +68,8 @@ void inspect_survivor(raft::offline::stopped_member& member) {
     if (std::filesystem::exists(mark))
       x.damage.insert(x.damage.begin(),
                       "according to " + mark + std::string{diverged_reason});
-    x.lacks_snapshot |= std::ranges::any_of(x.damage, has_diverged);
+    x.lacks_snapshot |= std::ranges::any_of(x.damage, has_diverged)
+                        || is_distrusted_without_reason(member.path);
   }
 }
 

@@ -104,15 +104,16 @@ std::vector<char*> pointers_to(std::vector<std::string>& xs) {
 
 /// Without a repair, the member would serve its wrong state, or keep the mark on a right one.
 void refuse_diverged(const std::string& directory) {
-  auto mark = directory + "/DAMAGED";
+  auto mark = distrust_mark_in(directory);
   std::string reason;
   std::getline(std::ifstream{mark}, reason);
+  auto advice = ". Start it with --repair on, to get the data from the "
+                "others. If you know that its files are right, remove "
+                + mark;
   if (reason.ends_with(diverged_reason))
-    throw std::runtime_error{"this member has diverged: " + reason
-                             + ". Start it with --repair on, to get the data "
-                               "from the others. If you know that its files "
-                               "are right, remove "
-                             + mark};
+    throw std::runtime_error{"this member has diverged: " + reason + advice};
+  if (is_distrusted_without_reason(directory))
+    throw std::runtime_error{"this member may have diverged" + advice};
 }
 
 } // namespace

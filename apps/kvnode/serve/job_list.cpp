@@ -18,11 +18,13 @@
 #include <caf/raft/admin/health.hpp>
 #include <caf/raft/support/repeated_task.hpp>
 
+#include <fmt/format.h>
+
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <mutex>
 #include <utility>
@@ -64,24 +66,56 @@ job keep_leases_and_history(const member_parts& member) {
   return {.reports = store_reporter(facts)};
 }
 
+/// Keeps an empty file for the next process exactly while a condition holds.
+job keep_mark(const member_parts& member, const std::string& mark,
+              const std::function<bool()>& holds) {
+  struct state {
+    std::mutex mutex;
+    bool is_marked = false;
+    bool has_failed = false;
+  };
+  auto known = std::make_shared<state>();
+  known->is_marked = member_has(mark);
+  raft::logger log{member.opts.node.log_lines, ""};
+  auto look = [mark, holds, known, log] {
+    std::lock_guard guard{known->mutex};
+    if (holds() == known->is_marked)
+      return;
+    try {
+      if (known->is_marked)
+        std::filesystem::remove(mark);
+      else
+        write_for_member(mark, "");
+      known->is_marked = !known->is_marked;
+      known->has_failed = false;
+    } catch (const std::runtime_error& x) {
+      // The next look tries again.
+      if (!std::exchange(known->has_failed, true))
+        log.error(fmt::format("{}. Mend that before you stop this member, "
+                              "since its next start needs {}",
+                              x.what(), mark));
+    }
+  };
+  return {.state = std::make_shared<raft::repeated_task>(
+            raft::file_check_interval, look),
+          .wind_down = look};
+}
+
 job compare_states(const member_parts& member) {
   auto& opts = member.opts;
   auto mark = opts.node.data_dir + "/copied";
-  auto keep = [mark](bool is_copy) {
-    std::error_code ignored;
-    if (is_copy)
-      std::ofstream{mark}.close();
-    else
-      std::filesystem::remove(mark, ignored);
-  };
+  auto is_copy = std::make_shared<std::atomic<bool>>(member_has(mark));
+  auto keep = [is_copy](bool value) { *is_copy = value; };
   start_comparer(member.group, {.interval = opts.compare_every,
                                 .content = member.content,
                                 .log = {opts.node.log_lines, ""},
                                 .rebuild = &rebuild_member,
-                                .is_copy = std::filesystem::exists(mark),
+                                .is_copy = *is_copy,
                                 .keep_is_copy = keep});
-  return {.reports = comparison_reporter(
-            [x = member.content] { return x->comparisons().news(); })};
+  auto result = keep_mark(member, mark, [is_copy] { return is_copy->load(); });
+  result.reports = comparison_reporter(
+    [x = member.content] { return x->comparisons().news(); });
+  return result;
 }
 
 job archive_log(const member_parts& member) {
@@ -108,39 +142,13 @@ job report_capacity(const member_parts& member) {
             [x = member.facts->capacity] { return x->report(); })};
 }
 
-/// Keeps an empty file for the next process exactly while a condition holds.
-job keep_mark(const std::string& mark, const std::function<bool()>& holds) {
-  struct state {
-    std::mutex mutex;
-    bool is_marked = false;
-  };
-  auto known = std::make_shared<state>();
-  known->is_marked = member_has(mark);
-  auto look = [mark, holds, known] {
-    std::lock_guard guard{known->mutex};
-    if (holds() == known->is_marked)
-      return;
-    try {
-      if (known->is_marked)
-        std::filesystem::remove(mark);
-      else
-        write_for_member(mark, "");
-      known->is_marked = !known->is_marked;
-    } catch (const std::runtime_error&) {
-      // The log reports a disk that fails, and the next look tries again.
-    }
-  };
-  return {.state = std::make_shared<raft::repeated_task>(
-            raft::file_check_interval, look),
-          .wind_down = look};
-}
-
 /// A member applies its log only when it has a leader. Until then, a file has to tell it that
 /// it must not show that log to everyone.
 job remember_users(const member_parts& member) {
   auto mark = users_mark_in(member.opts.node.data_dir);
   member.facts->had_users = std::filesystem::exists(mark);
-  return keep_mark(mark, [facts = member.facts] { return facts->has_users(); });
+  return keep_mark(member, mark,
+                   [facts = member.facts] { return facts->has_users(); });
 }
 
 /// A start reads no values, so it would take damaged ones for intact.
@@ -150,7 +158,7 @@ job remember_damage(const member_parts& member) {
               + (Extent == damage_extent::many ? "/many-damaged" : "/damaged");
   if (member_has(mark))
     member.content->upkeep().inherit(Extent);
-  return keep_mark(mark, [content = member.content] {
+  return keep_mark(member, mark, [content = member.content] {
     return content->upkeep().extent_of(content->shared_state()->damage)
            >= Extent;
   });
@@ -160,7 +168,7 @@ job remember_damage(const member_parts& member) {
 job remember_divergence(const member_parts& member) {
   auto mark = diverged_mark_in(member.opts.node.data_dir);
   member.content->comparisons().set_in_doubt(member_has(mark));
-  return keep_mark(mark, [content = member.content] {
+  return keep_mark(member, mark, [content = member.content] {
     return content->comparisons().is_wrong();
   });
 }
