@@ -210,6 +210,49 @@ TEST_CASE("without a majority for one hash, no member is rebuilt") {
   CHECK(x.rebuilt.empty());
 }
 
+TEST_CASE("a split is compared again, even without an interval") {
+  comparing_cluster x{three_members, 0s};
+  auto id = follower_of(x.sim);
+  server_id away{6 - id.value - x.sim.leader().value};
+  x.sim.pause(away);
+  x.diverge(id);
+  x.request_at(id);
+  REQUIRE(x.sim.run_until([&] { return x.errors.contains(id); }, 30s));
+  REQUIRE(conclusion_of(x.news_at(id).verdict) == comparison_result::split);
+  x.sim.resume(away);
+  x.sim.run_for(80s);
+  CHECK(x.rebuilt == std::vector{id});
+  x.check_equal();
+}
+
+TEST_CASE("a member that has missed the end of a divergence learns of it") {
+  comparing_cluster x{five_members, 0s};
+  auto wrong = follower_of(x.sim);
+  auto away = wrong;
+  while (away == wrong || away == x.sim.leader())
+    away = server_id{away.value % 5 + 1};
+  auto conclusion = [&] { return conclusion_of(x.news_at(away).verdict); };
+  x.diverge(wrong);
+  x.request_at(wrong);
+  REQUIRE(x.sim.run_until(
+    [&] { return conclusion() == comparison_result::diverged; }, 30s));
+  for (auto id : x.sim.ids())
+    if (id != away)
+      x.sim.network().cut(id, away);
+  x.sim.run_for(80s);
+  for (auto i = 0; i < 5; ++i) {
+    x.cluster.ask(x.sim.leader(),
+                  transaction{.success = {put_key{"a", std::to_string(i)}}});
+    x.sim.run_for(1s);
+    raft::post_from_outside(x.cluster.process(x.sim.leader())->group,
+                            raft::request_snapshot{.replaces_log = true});
+  }
+  x.sim.network().mend_all();
+  x.sim.run_for(60s);
+  REQUIRE(x.cluster.process(away)->content->comparisons().progress().loads > 0);
+  CHECK(conclusion() == comparison_result::equal);
+}
+
 TEST_CASE("the snapshot of a disputed member gives it no majority") {
   comparing_cluster x{three_members, 1s};
   auto wrong = x.sim.leader();

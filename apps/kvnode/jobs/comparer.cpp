@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 constexpr auto comparer_pause = 100ms;
 /// Lets other actors of the thread have their turn, as during a snapshot.
 constexpr auto pause_while_hashing = 200us;
-/// The first pause after a verdict that names a member. It doubles each time.
+/// The first pause after a verdict that states differ. It doubles each time.
 constexpr auto pause_after_divergence = 2s;
 constexpr int most_doublings = 16;
 /// A member in doubt asks for a comparison at least this often.
@@ -139,7 +139,9 @@ private:
       set_is_copy(false);
     auto named = diverged_in(x);
     auto named_before = diverged_in(before);
-    auto is_same = named == named_before && x.rebuilt == before.rebuilt;
+    auto is_same = named == named_before && x.rebuilt == before.rebuilt
+                   && is_split(x) == is_split(before);
+    loads_at_verdict_ = seen_.loads;
     doublings_ = is_same ? std::min(doublings_ + 1, most_doublings) : 0;
     // The process before this one has reported those that are replayed.
     if (x.entry < log_end_at_start_)
@@ -159,12 +161,25 @@ private:
     cfg_.log.say(level, verdict_text(x));
   }
 
+  static bool is_split(const comparison_verdict& x) {
+    return x.entry && conclusion_of(x) == comparison_result::split;
+  }
+
+  bool do_states_differ() const {
+    return is_split(seen_.verdict) || !diverged_in(seen_.verdict).empty();
+  }
+
+  /// A snapshot may have replaced the verdict that has ended the difference.
+  bool may_have_missed_verdict() const {
+    return do_states_differ() && seen_.loads != loads_at_verdict_;
+  }
+
   bool is_due() const {
     auto present = cfg_.content->present();
     auto passed = raft::now(self_) - begun_;
     if (!present.has_history)
       return false;
-    if (!diverged_in(seen_.verdict).empty()
+    if (do_states_differ()
         && passed >= pause_after_divergence * (1 << doublings_))
       return true;
     auto is_idle = seen_.entry && present.newest == seen_.revision;
@@ -177,11 +192,13 @@ private:
   }
 
   /// A member in doubt serves nobody, so it does not wait for the leader's next comparison.
+  /// Nor does one that may report a difference which has ended.
   /// @returns Whether it has sent a command.
   bool ask_for_comparison(const raft::status& x) {
     auto now = raft::now(self_);
-    if (!is_in_doubt() || !x.leader || !x.waiting_for.empty()
-        || x.applied_index < log_end_at_start_ || now < next_request_)
+    if (!(is_in_doubt() || may_have_missed_verdict()) || !x.leader
+        || !x.waiting_for.empty() || x.applied_index < log_end_at_start_
+        || now < next_request_)
       return false;
     next_request_ = now + request_pause_;
     request_pause_ = std::min(2 * request_pause_, longest_request_pause);
@@ -317,6 +334,7 @@ private:
   /// The loads of the table, and the received snapshots, as of the last status.
   uint64_t known_loads_ = 0;
   uint64_t received_ = 0;
+  uint64_t loads_at_verdict_ = 0;
   int doublings_ = 0;
   bool has_started_ = false;
   bool is_leaving_ = false;
