@@ -323,6 +323,10 @@ TEST_CASE_FIXTURE(programs, "a member that cannot follow says so, and waits") {
   SUBCASE("at a command of a version that it has dropped") {
     run<program_without_v1>({third});
   }
+  SUBCASE("at a command of a version that all have dropped") {
+    take_snapshots({first, second});
+    run<program_without_v1>(all);
+  }
   CHECK(lines_with("cannot follow the group") > 0);
   CHECK(lines_with("cannot follow the group") <= 2);
   CHECK(finding_at(third, "cannot_follow"));

@@ -163,9 +163,10 @@ member_versions::next_switch(const configuration& members) const {
 std::vector<server_id>
 member_versions::successors(const configuration& members) const {
   std::vector<server_id> result;
+  // A member that has dropped the missing version may have got past it.
   for (auto& [member, versions] : announced_)
     if (member != env_.me && core::is_voter(members, member.id)
-        && (missing_version_ == 0 || versions.has(missing_version_)))
+        && versions.newest >= missing_version_)
       result.push_back(member.id);
   return result;
 }
