@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
 using namespace caf::raft;
@@ -83,4 +84,30 @@ TEST_CASE("a leader finds a member that has moved and does not know it") {
       },
       10s));
   }
+}
+
+TEST_CASE("a member that is down is not reported at an address that it left") {
+  sim_cluster sim{seeded(1)};
+  start_and_elect(sim);
+  server_id moved{sim.leader().value % 3 + 1};
+  server_id other{moved.value % 3 + 1};
+  sim.crash(moved, crash_kind::process);
+  sim.move(moved);
+  sim.start(moved);
+  sim.run_for(10s);
+  REQUIRE(known_address(sim, moved) == sim.present_address(moved));
+  sim.crash(moved, crash_kind::process);
+  sim.crash(other, crash_kind::process);
+  sim.start(other);
+  sim.run_for(10s);
+  std::string shown;
+  auto note = [&](const status& x) {
+    for (auto& link : x.symptoms.connections)
+      if (link.id == moved)
+        shown = link.address;
+  };
+  auto with_connections = true;
+  sim.ask_status(other, one, note, with_connections);
+  sim.run_for(1s);
+  CHECK(shown == sim.present_address(moved));
 }

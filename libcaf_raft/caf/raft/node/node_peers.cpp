@@ -43,10 +43,14 @@ bool node_peers::keep(const address_book& members,
   });
   auto changed = stopped > 0;
   for (auto& [id, addresses] : members) {
-    if (has(id) || id == me.id || addresses.empty())
+    if (id == me.id || addresses.empty())
       continue;
-    add(id, with_last_seen(id, addresses), me);
-    changed = true;
+    auto present = with_last_seen(id, addresses);
+    if (!has(id)) {
+      add(id, present, me);
+      changed = true;
+    }
+    peers_.at(id).present = std::move(present);
   }
   std::erase_if(announced_, [this](auto& x) { return !has(x.first); });
   std::erase_if(traffic_, [this](auto& x) { return !has(x.first); });
@@ -147,9 +151,16 @@ peer_table node_peers::table() const {
   return result;
 }
 
+const std::string& node_peers::peer::shown_address() const {
+  auto& first = addresses.front();
+  return link.connected || present.empty() || lists(present, first)
+           ? first
+           : present.front();
+}
+
 std::string node_peers::address_of(server_id id) const {
   auto i = peers_.find(id);
-  return i != peers_.end() ? i->second.addresses.front() : "an unknown address";
+  return i != peers_.end() ? i->second.shown_address() : "an unknown address";
 }
 
 void node_peers::add(server_id id, const address_list& addresses,
@@ -238,7 +249,7 @@ std::vector<connection_status> node_peers::describe() const {
   std::vector<connection_status> result;
   result.reserve(peers_.size());
   for (auto& [id, x] : peers_)
-    result.push_back({id, x.addresses.front(), x.link.connected, x.link.reason,
+    result.push_back({id, x.shown_address(), x.link.connected, x.link.reason,
                       x.link.tls_problem,
                       x.link.connected ? to_string(x.link.release) : "",
                       *traffic_of(id), address_problem(id)});

@@ -72,7 +72,7 @@ public:
 
   peer_table table() const;
 
-  /// The address of the node, or the one that is tried first.
+  /// The address of the node, or the one at which it is expected.
   std::string address_of(server_id id) const;
 
   // -- links ------------------------------------------------------------------
@@ -116,6 +116,11 @@ private:
     peer_link_changed link{};
     /// The node has said hello, and our attempt to reach it has not ended.
     bool dialled_back = false;
+    /// Those of `addresses` that are not outdated; empty if that is unknown.
+    address_list present{};
+
+    /// The address for people to look at.
+    const std::string& shown_address() const;
   };
 
   /// The address in a member's last hello. It outlasts the replacement of a peer.
