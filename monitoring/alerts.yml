@@ -212,7 +212,9 @@ groups:
           summary: 'The certificate of {{ $labels.instance }} expires within a week.'
 
       - alert: KvnodeConnections
-        expr: kvnode_http_connections / kvnode_http_max_connections > 0.8
+        expr: >-
+          kvnode_http_connections / kvnode_http_max_connections > 0.8
+            or kvnode_grpc_connections / kvnode_grpc_max_connections > 0.8
         for: 5m
         labels:
           severity: warning

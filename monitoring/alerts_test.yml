@@ -542,6 +542,20 @@ tests:
             exp_annotations:
               summary: 'a:1 will soon refuse connections.'
 
+  - name: KvnodeConnections, for gRPC alone
+    interval: 15s
+    input_series:
+      - series: 'kvnode_grpc_connections{job="kvnode",instance="a:1"}'
+        values: '1000+0x30'
+      - series: 'kvnode_grpc_max_connections{job="kvnode",instance="a:1"}'
+        values: '1024+0x30'
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="KvnodeConnections",alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - labels: '{}'
+            value: 1
+
   - name: A repair and a gap before the first scrape
     interval: 1m
     input_series:

@@ -71,8 +71,16 @@ std::vector<metric> metrics_of_server(const http_numbers& from) {
     gauge("_http_unread_bytes",
           "Memory of the answers that clients have not read.",
           from.unread_bytes)};
-  if (from.calls)
+  if (from.calls) {
+    result.push_back(gauge("_grpc_connections",
+                           "Open connections that speak HTTP/2, as gRPC does.",
+                           from.http2_connections));
+    result.push_back(
+      gauge("_grpc_max_connections",
+            "Connections for HTTP/2 beyond this number are closed.",
+            from.max_http2_connections));
     result.push_back(grpc_counts(*from.calls));
+  }
   return result;
 }
 

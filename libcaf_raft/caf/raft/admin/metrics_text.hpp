@@ -20,6 +20,9 @@ struct http_numbers {
   size_t unread_bytes = 0;
   /// Not set if the server speaks no gRPC.
   std::optional<call_counts> calls{};
+  /// These count only if `calls` is set.
+  size_t http2_connections = 0;
+  size_t max_http2_connections = 0;
 };
 
 /// Returns metrics in the text format of Prometheus, version 0.0.4.

@@ -87,6 +87,9 @@ http_numbers numbers_of(server_view server) {
                       server.cfg.max_connections, all.unread_bytes};
   if (server.cfg.open_grpc)
     result.calls = all.calls();
+  result.http2_connections = all.http2_connections;
+  result.max_http2_connections = std::min(server.cfg.max_http2_connections,
+                                          server.cfg.max_connections);
   return result;
 }
 
