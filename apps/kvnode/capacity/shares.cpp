@@ -81,7 +81,8 @@ uint64_t share_without_checkpoints(uint64_t share, const disk_usage& disk) {
   // The share leaves enough if the log has only its quarter. That of 0.3.0 may have half.
   // A member that sends or gets a snapshot has one more for a while.
   auto all = space_of_member(disk);
-  if (share <= 1 || disk.log <= all / 4)
+  // A log that has filled its quarter measures slightly more.
+  if (share <= 1 || disk.log <= all / 4 + all / 64)
     return share;
   return std::clamp((all - disk.log) / 6, share - share / 2, share);
 }

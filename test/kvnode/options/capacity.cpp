@@ -213,14 +213,14 @@ TEST_CASE_FIXTURE(watched_member,
 }
 
 TEST_CASE("during an update, the values and two snapshots fit beside the log") {
-  for (uint64_t log : {10, 150, 200, 300, 450}) {
+  for (uint64_t log : {10, 150, 159, 200, 300, 450}) {
     CAPTURE(log);
     disk_usage disk{
       .size = 600 * mib, .free = (600 - log) * mib, .log = log * mib};
     auto data = share_without_checkpoints(data_share(disk), disk);
     auto snapshot = data + data / 4;
     CHECK(snapshot + space_for_migration(snapshot, 0, false) <= disk.free);
-    CHECK((data == data_share(disk)) == (log <= 150));
+    CHECK((data == data_share(disk)) == (log <= 159));
   }
   CHECK(space_for_migration(80, 4, false) == 212);
   CHECK(space_for_migration(80, 4, true) == 102);
