@@ -260,7 +260,10 @@ void check_own_place(const raft::node_settings& node) {
   // A joining member may reuse the address of a removed one.
   for (auto& x : node.members)
     if (!node.join && std::ranges::count(node.members, x) > 1)
-      throw invalid_option{fmt::format("--cluster: {} is listed twice", x)};
+      throw invalid_option{
+        fmt::format("--cluster: {} is listed twice. If a removed member had "
+                    "this address, give that member an unused one in the list",
+                    x)};
   if (node.id.value > node.members.size())
     throw invalid_option{
       fmt::format("--id {} has no entry in --cluster, whose last entry is {}",
