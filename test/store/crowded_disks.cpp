@@ -11,6 +11,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 using namespace kvnode;
 using namespace kvnode::testing;
@@ -86,10 +87,15 @@ private:
       cluster_.truth.allow_compaction(newest);
       // `ask` would take an equal command of a job for a repetition.
       raft::post_from_outside(
-        cluster_.process(leader)->group,
+        cluster_.process(cluster_.any_member())->group,
         raft::submit{.payload = encode_request(compact_history{newest})});
     }
-    return sim_.view(leader).commit_index <= cluster_.truth.last_entry() + 4;
+    // Writes that have failed are never seen.
+    if (std::exchange(newest_, newest) != newest
+        || sim_.now() > last_write_ + 3s)
+      unseen_writes_ = 0;
+    return unseen_writes_ < 4 && newest <= cluster_.truth.compacted() + 20
+           && sim_.view(leader).commit_index <= cluster_.truth.last_entry() + 4;
   }
 
   /// Most bytes soon become garbage, and some in each file live for long.
@@ -98,8 +104,11 @@ private:
     auto key = is_large ? fmt::format("large/{}", cluster_.draw(8))
                         : fmt::format("small/{}", cluster_.draw(60));
     auto value = fmt::format("{:>{}}", ++last_number_, is_large ? 1000 : 100);
-    if (auto at = cluster_.any_member(); values(at).admits(value.size()))
+    if (auto at = cluster_.any_member(); values(at).admits(value.size())) {
       cluster_.ask(at, transaction{.success = {put_key{key, value}}});
+      ++unseen_writes_;
+      last_write_ = sim_.now();
+    }
   }
 
   void count_troubles(server_id id) {
@@ -128,6 +137,10 @@ private:
 
   bool writes_ = false;
   uint64_t last_number_ = 0;
+  /// The writes that were sent since the store has got to `newest_`.
+  int unseen_writes_ = 0;
+  version_t newest_;
+  raft::time_point last_write_{};
   store_cluster cluster_;
   raft::testing::sim_cluster& sim_ = cluster_.sim;
 };

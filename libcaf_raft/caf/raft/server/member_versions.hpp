@@ -53,11 +53,6 @@ public:
     return version_.is_halted;
   }
 
-  /// Whether this member needs a version that its program no longer has.
-  bool has_dropped_too_early() const {
-    return missing_version_ != 0 && missing_version_ < env_.versions.oldest;
-  }
-
   machine_version_status describe(const configuration_ptr& members) const;
 
   // -- other members ----------------------------------------------------------

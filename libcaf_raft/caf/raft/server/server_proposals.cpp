@@ -69,8 +69,7 @@ void server_state::hand_over() {
   roles_.tell(request_transfer{env_.me, roles_.term(), no_client,
                                successors[draw() % successors.size()]});
   // Most likely, all members of a halted group are halted. The others may be stuck, too.
-  auto may_be_alike = is_stuck || versions_.has_dropped_too_early();
-  auto pause = versions_.is_halted() ? 30 : may_be_alike ? 10 : 2;
+  auto pause = versions_.is_halted() ? 30 : is_stuck ? 10 : 2;
   next_handover_ = now_ + pause * env_.cfg.election_timeout;
 }
 
