@@ -199,12 +199,14 @@ checked_token check_caller(const server_facts& facts, const method& wanted,
     if (allowed.refusal
         || (wanted.role == admin && !result.token->prefix.empty()))
       result.refusal = error_of(store_error::denied);
-  } else if (allowed.refusal) {
+  } else if (allowed.refusal && wanted.json_path == "cluster/member/list"
+             && (token.empty() || facts.has_users())) {
     // Patroni and `etcdctl --cluster` ask for the members before they authenticate, and
-    // Patroni also before it replaces a session that has ended.
-    if (wanted.json_path == "cluster/member/list"
-        && (token.empty() || facts.has_users()))
+    // Patroni also before it replaces a session that has ended. A session that has not
+    // arrived here yet is worth the wait, since it gets the peer URLs, too.
+    if (token.empty() || !allowed.is_too_early || !facts.has_leader)
       return {};
+  } else if (allowed.refusal) {
     // For etcd, this is a user without rights. `etcdctl endpoint health` counts the refusal
     // as a success, and then asks for the alarms. Clients of JSON log in after `user_needed`.
     auto is_certified = token.empty() && !certified_name.empty() && !is_json

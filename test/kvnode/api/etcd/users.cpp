@@ -586,6 +586,26 @@ TEST_CASE_FIXTURE(users_fixture,
 }
 
 TEST_CASE_FIXTURE(users_fixture,
+                  "MemberList waits for a session that has not arrived yet") {
+  require_tokens({{"all", token_role::admin}});
+  raft::configuration members;
+  members.members.emplace_back().address = "peer:1";
+  members.voters = {raft::server_id{2}};
+  status.members.value = std::make_shared<raft::configuration>(members);
+  direct_store behind;
+  auto loader = behind.store.loader_of_version(3);
+  loader->write(saved());
+  loader->finish();
+  token = log_in("root");
+  facts->changes = behind.content;
+  open("/etcdserverpb.Cluster/MemberList");
+  deliver(pb::Empty{});
+  facts->changes = store.content;
+  channel->settle();
+  CHECK(channel->sent.at(0).find("peer:1") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(users_fixture,
                   "a large request may be repeated if its session may be new") {
   auto status = [&] {
     http_request request;
