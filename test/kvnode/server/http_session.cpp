@@ -567,6 +567,18 @@ TEST_CASE_FIXTURE(session_fixture,
 }
 
 TEST_CASE_FIXTURE(session_fixture,
+                  "a shutdown gives the gateway's clients no foreign error") {
+  cfg.routes.gateway = [](const http_request&) -> std::optional<plan> {
+    return plan{text_answer("for the gateway")};
+  };
+  receive("POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n");
+  REQUIRE(take() == "");
+  session.finish();
+  CHECK(take() == "");
+  CHECK((session.is_lingering() || session.is_over()));
+}
+
+TEST_CASE_FIXTURE(session_fixture,
                   "the last answer before a shutdown says so") {
   receive(get("/kv/a") + get("/kv/b"));
   session.finish();

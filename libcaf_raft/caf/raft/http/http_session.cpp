@@ -405,8 +405,20 @@ void http_session::serve_only_probe() {
   probe_by_ = owner_.now() + cfg_.linger;
 }
 
+bool http_session::is_receiving_for_gateway() {
+  if (!parser_.has_header() || !cfg_.routes.gateway)
+    return false;
+  auto request = parser_.request();
+  request.connection = owner_.facts_of_connection();
+  request.body = {};
+  return cfg_.routes.gateway(request).has_value();
+}
+
 void http_session::finish() {
-  if (phase_ == phase_t::open && is_receiving()) {
+  // Clients of the gateway give up after an error that they do not know, but turn to
+  // another member if the connection ends.
+  if (phase_ == phase_t::open && is_receiving()
+      && !is_receiving_for_gateway()) {
     refuse(error_answer(503, "stopping",
                         "this member is shutting down; nothing was done"));
   } else if (phase_ == phase_t::open) {

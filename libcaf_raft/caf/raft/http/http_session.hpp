@@ -89,6 +89,7 @@ private:
   size_t unread_bytes() const;
   bool wants_more() const;
   bool is_receiving() const;
+  bool is_receiving_for_gateway();
   void check_header();
   bool reserve_body();
   size_t waiting_bytes() const;
