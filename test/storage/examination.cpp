@@ -522,6 +522,16 @@ TEST_CASE("a directory is marked even if no file can be created") {
   }
 }
 
+TEST_CASE("a repair neither rewrites a mark nor leaves one without a reason") {
+  temp_dir dir;
+  fs::create_symlink("/dev/full", dir / "DAMAGED.new");
+  CHECK_THROWS(explain_damage(dir.path(), "a page is damaged"));
+  CHECK_FALSE(read_distrust(dir.path()));
+  write_distrust(dir.path(), "");
+  explain_damage(dir.path(), "a page is damaged");
+  CHECK(fs::is_empty(dir / "DAMAGED"));
+}
+
 TEST_CASE("an interrupted recovery leaves the old data or the new") {
   const std::string fresh = "unfinished-cluster/";
   const std::vector<std::pair<std::string, std::string>> moves{

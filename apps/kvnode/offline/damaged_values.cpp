@@ -68,8 +68,13 @@ void inspect_survivor(raft::offline::stopped_member& member) {
     if (std::filesystem::exists(mark))
       x.damage.insert(x.damage.begin(),
                       "according to " + mark + std::string{diverged_reason});
-    x.lacks_snapshot |= std::ranges::any_of(x.damage, has_diverged)
-                        || is_distrusted_without_reason(member.path);
+    else if (is_distrusted_without_reason(member.path))
+      x.damage.insert(
+        x.damage.begin(),
+        distrust_mark_in(member.path)
+          + " is empty, as after a divergence on a full disk. Presumably"
+          + std::string{diverged_reason});
+    x.lacks_snapshot |= std::ranges::any_of(x.damage, has_diverged);
   }
 }
 

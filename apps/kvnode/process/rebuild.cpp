@@ -116,6 +116,19 @@ void refuse_diverged(const std::string& directory) {
     throw std::runtime_error{"this member may have diverged" + advice};
 }
 
+/// Leaves a mark without its reason only for a divergence, since it counts as one.
+raft::result_of<raft::done> distrust(const std::string& directory,
+                                     const std::string& reason) {
+  auto result = raft::offline::distrust(directory, reason);
+  if (reason.ends_with(diverged_reason)
+      || !is_distrusted_without_reason(directory))
+    return result;
+  std::error_code ignored;
+  std::filesystem::remove(distrust_mark_in(directory), ignored);
+  return raft::failure{raft::errc::no_space,
+                       "cannot write " + distrust_mark_in(directory)};
+}
+
 } // namespace
 
 void prepare_rebuild(const raft::node_settings& node,
@@ -162,7 +175,7 @@ void rebuild_member(const std::string& reason) {
   }
   complain("this member starts again to get its data from the others: "
            + reason);
-  if (auto ok = raft::offline::distrust(plan.directory, reason); !ok) {
+  if (auto ok = distrust(plan.directory, reason); !ok) {
     complain(ok.error().text
              + ". Move the data directory away, and start with an empty one");
     exit_with_failure();

@@ -75,7 +75,7 @@ bool needs_repair(const node_settings& cfg, const logger& say) {
   for (auto& x : found.damage)
     say.error(x);
   if (is_replaceable) {
-    storage::write_distrust(cfg.data_dir, found.damage.front());
+    storage::explain_damage(cfg.data_dir, found.damage.front());
     return true;
   }
   storage::rewrite_log(cfg.data_dir, found, stored_codec, cfg.map_bytes);

@@ -1,6 +1,7 @@
 #include "caf/raft/storage/directory.hpp"
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/catalog.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/state_machine.hpp"
 #include "caf/raft/storage/member_note.hpp"
@@ -234,6 +235,14 @@ void write_distrust(const std::string& directory, const std::string& reason) {
   write_mark(directory, distrust_file, reason);
 }
 
+void explain_damage(const std::string& directory, const std::string& reason) {
+  auto path = fs::path{directory} / distrust_file;
+  if (fs::exists(path))
+    return;
+  write_whole(path, as_bytes(reason));
+  sync_directory(directory);
+}
+
 std::optional<std::string> read_distrust(const std::string& directory) {
   return read_mark(directory, distrust_file);
 }
@@ -303,7 +312,8 @@ result_of<done> keep_types(const std::string& directory, group_id group,
     auto wanted = detail::merge_types(stored, types);
     if (wanted == found)
       return done{};
-    is_outdated = !stored.empty();
+    // Those of the catalog are ours, and a full node must be able to remove groups.
+    is_outdated = !stored.empty() && group != in_catalog::own_group;
     auto twin = fmt::format("{}/{}.types", directory, like.value);
     // The other group may be dropped at this moment, by another thread.
     auto theirs = guarded([&] { return read_whole(twin); });

@@ -78,6 +78,10 @@ bool has_member_data(const std::string& directory);
 /// See `offline::distrust`. Throws.
 void write_distrust(const std::string& directory, const std::string& reason);
 
+/// As `write_distrust`, for damage that the next start would find again. Leaves an earlier
+/// mark as it is, and makes none without its reason. Throws.
+void explain_damage(const std::string& directory, const std::string& reason);
+
 /// Returns the reason of `write_distrust`, if that was called. Throws.
 std::optional<std::string> read_distrust(const std::string& directory);
 
