@@ -225,6 +225,29 @@ TEST_CASE("a split is compared again, even without an interval") {
   x.check_equal();
 }
 
+TEST_CASE("a comparison without a member of a split does not settle it") {
+  comparing_cluster x{three_members, 0s};
+  auto wrong = follower_of(x.sim);
+  auto leader = x.sim.leader();
+  server_id third{6 - wrong.value - leader.value};
+  auto awaits = [&](comparison_result wanted) {
+    return x.sim.run_until(
+      [&] { return conclusion_of(x.news_at(leader).verdict) == wanted; }, 60s);
+  };
+  x.sim.crash(third, crash_kind::process);
+  x.diverge(wrong);
+  x.request_at(leader);
+  REQUIRE(awaits(comparison_result::split));
+  x.sim.crash(wrong, crash_kind::process);
+  x.sim.start(third);
+  REQUIRE(awaits(comparison_result::equal));
+  auto before = x.news_at(leader).verdict.entry;
+  x.sim.start(wrong);
+  x.sim.run_for(60s);
+  CHECK(x.news_at(leader).verdict.entry > before);
+  CHECK(x.news_at(leader).verdict.hashes.size() == 3);
+}
+
 TEST_CASE("a member that has missed the end of a divergence learns of it") {
   comparing_cluster x{five_members, 0s};
   auto wrong = follower_of(x.sim);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <utility>
 
 namespace kvnode {
@@ -77,6 +78,10 @@ public:
     log_end_at_start_ = std::min(log_end_at_start_, x.value.last_index);
     look_at_table();
     note_copies(x.value);
+    if (auto& all = x.value.members.value)
+      std::erase_if(disputants_, [&](auto id) {
+        return std::ranges::count(all->members, id, &raft::member::id) == 0;
+      });
     if (must_go(x.value.id))
       leave(x.value);
     else if (!stop_leading(x.value) && !take_part(x.value))
@@ -142,6 +147,7 @@ private:
     auto is_same = named == named_before && x.rebuilt == before.rebuilt
                    && is_split(x) == is_split(before);
     loads_at_verdict_ = seen_.loads;
+    note_disputants(x);
     doublings_ = is_same ? std::min(doublings_ + 1, most_doublings) : 0;
     // The process before this one has reported those that are replayed.
     if (x.entry < log_end_at_start_)
@@ -165,8 +171,23 @@ private:
     return x.entry && conclusion_of(x) == comparison_result::split;
   }
 
+  /// The others may agree while a member of a split is away. That settles nothing.
+  void note_disputants(const comparison_verdict& x) {
+    auto has_reported = [&](raft::server_id id) {
+      return std::ranges::count(x.hashes, id,
+                                &comparison_verdict::member_hash::member)
+             > 0;
+    };
+    if (is_split(x))
+      for (auto& report : x.hashes)
+        disputants_.insert(report.member);
+    else if (std::ranges::all_of(disputants_, has_reported))
+      disputants_.clear();
+  }
+
   bool do_states_differ() const {
-    return is_split(seen_.verdict) || !diverged_in(seen_.verdict).empty();
+    return is_split(seen_.verdict) || !disputants_.empty()
+           || !diverged_in(seen_.verdict).empty();
   }
 
   /// A snapshot may have replaced the verdict that has ended the difference.
@@ -335,6 +356,8 @@ private:
   uint64_t known_loads_ = 0;
   uint64_t received_ = 0;
   uint64_t loads_at_verdict_ = 0;
+  /// The members of a split, until one comparison has had all of them.
+  std::set<raft::server_id> disputants_;
   int doublings_ = 0;
   bool has_started_ = false;
   bool is_leaving_ = false;
