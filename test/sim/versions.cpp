@@ -348,6 +348,22 @@ TEST_CASE_FIXTURE(programs, "a member that cannot follow says so, and waits") {
   CHECK(read(third) == "9");
 }
 
+TEST_CASE_FIXTURE(programs, "a leader that cannot follow prefers a successor "
+                            "that has the missing version") {
+  run<old_program>(all);
+  CHECK(write(first, add{5}) == "5");
+  run<new_program>(all);
+  run<program_without_v1>({second, third});
+  for (auto i = 0; i < 8; ++i) {
+    lead(first);
+    auto term = sim.view(first).term;
+    sim.transfer(first, one, third, 5s, [](const outcome&) {});
+    sim.run_for(5s);
+    CHECK(sim.leader() == first);
+    CHECK(sim.view(first).term == term + 2);
+  }
+}
+
 TEST_CASE_FIXTURE(programs, "a new member that cannot follow gets no vote") {
   run<new_program>(all);
   CHECK(write(first, add{1}) == "2");

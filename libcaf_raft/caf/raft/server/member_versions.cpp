@@ -162,13 +162,15 @@ member_versions::next_switch(const configuration& members) const {
 
 std::vector<server_id>
 member_versions::successors(const configuration& members) const {
-  std::vector<server_id> result;
+  std::vector<server_id> able;
   // A member that has dropped the missing version may have got past it.
+  std::vector<server_id> newer;
   for (auto& [member, versions] : announced_)
     if (member != env_.me && core::is_voter(members, member.id)
         && versions.newest >= missing_version_)
-      result.push_back(member.id);
-  return result;
+      (missing_version_ == 0 || versions.has(missing_version_) ? able : newer)
+        .push_back(member.id);
+  return able.empty() ? newer : able;
 }
 
 } // namespace caf::raft
