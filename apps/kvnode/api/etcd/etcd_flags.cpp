@@ -114,6 +114,24 @@ void visit_keys(const YAML::Node& map, const std::string& prefix,
   }
 }
 
+/// yaml-cpp takes the end of the text for a missing colon or quote, and so drops settings.
+/// With one more line, it either fails or swallows that line, too.
+bool is_complete(const std::string& text, const YAML::Node& root) {
+  // Braces need their end anyway, and a line of ASCII would not fit UTF-16.
+  if (root.size() == 0 || root.Style() == YAML::EmitterStyle::Flow
+      || text.find('\0') != text.npos)
+    return true;
+  const std::string key = "end-of-this-file";
+  std::string indent(static_cast<size_t>(root.begin()->first.Mark().column),
+                     ' ');
+  try {
+    const auto all = YAML::LoadAll(text + '\n' + indent + key + ": true\n");
+    return all.back().IsMap() && all.back()[key].IsDefined();
+  } catch (const YAML::Exception&) {
+    return false;
+  }
+}
+
 } // namespace
 
 std::vector<std::string> items_of(std::string_view list) {
@@ -180,12 +198,20 @@ void flag_set::read_arguments(const std::vector<std::string>& args) {
 
 void flag_set::read_file(const std::string& path) {
   try {
-    auto root = YAML::Load(raft::read_file(path).value());
+    auto text = raft::read_file(path).value();
+    auto root = YAML::Load(text);
     if (!root.IsMap() && !root.IsNull())
       throw std::runtime_error{path + ": expected lines like name: value"};
+    if (!is_complete(text, root))
+      throw std::runtime_error{
+        path
+        + ": a quote is not closed, or the last line is not like name: value"};
     std::map<std::string, std::string> key_of_flag;
     auto take_flag = [&](const std::string& name, const std::string& key,
                          const YAML::Node& x) {
+      // As after a wrong indentation, or from a template that was not filled in.
+      if (x.IsMap() && !name.ends_with("-json"))
+        throw YAML::Exception{x.Mark(), key + " takes a single value"};
       auto before = get(name);
       set(name, x.IsMap() ? YAML::Dump(x) : text_of_node(name, x));
       // etcd heeds only one of them, which need not be the later one.

@@ -229,6 +229,29 @@ TEST_CASE("an empty key does not take back another one for the same flag") {
           == "ca");
 }
 
+TEST_CASE("a typo in the file drops no setting") {
+  for (std::string x :
+       {"client-transport-security:\n  auto-tls: true\n  trusted-ca-file:ca",
+        "client-transport-security:\n  auto-tls: true\n  trusted-ca-file=ca\n",
+        "name: a\ndata-dir:b\n\n# the end\n", "name: a\nclient-cert-auth",
+        "name: 'a\ndata-dir: b\n", "name: \"a\ndata-dir: b\n",
+        "wal-dir:\n data-dir: b\n", "data-dir: {{ directory }}"}) {
+    CAPTURE(x);
+    CHECK_THROWS_AS(from_file(x), std::runtime_error);
+  }
+}
+
+TEST_CASE("the file may end in any way that YAML allows") {
+  for (std::string x :
+       {"name: a", "  name: a\n", "---\nname: a\n...\n", "name: a\n---\n",
+        "name: a\r\ndata-dir:", "name: |\n  a", "name: a # it's fine",
+        "name: a\ncors:\n- x", "\xef\xbb\xbfname: a", R"({"name": "a"})",
+        "name: a\nlog-rotation-config-json: {maxsize: 1}"}) {
+    CAPTURE(x);
+    CHECK(from_file(x).get("name") == "a");
+  }
+}
+
 TEST_CASE("two keys that contradict each other are refused") {
   std::string nested = "client-transport-security: {trusted-ca-file: ca}\n";
   CHECK_NOTHROW(from_file(nested + "trusted-ca-file: ca"));
