@@ -186,6 +186,12 @@ void add_ports(options& to, const std::vector<std::string>& urls,
 
 void complete_ports(options& xs) {
   add_ports(xs, xs.listen_urls, false, false);
+  auto is_plain = [](auto& x) { return x.tls == raft::tls_mode::off; };
+  if (was_given(xs, "--tls-clients")
+      && xs.client_tls == raft::tls_mode::required && !xs.ports.empty()
+      && std::ranges::all_of(xs.ports, is_plain))
+    throw invalid_option{
+      "--tls-clients required needs https in --listen-clients"};
   if (xs.ports.empty())
     xs.ports.push_back({xs.http_host, xs.http_port, xs.client_tls});
   xs.http_host = xs.ports.front().host;

@@ -514,3 +514,10 @@ TEST_CASE("an http URL for routes does not open a port that requires TLS") {
           .find("with another scheme")
         != std::string::npos);
 }
+
+TEST_CASE("plain URLs do not take back the demand for TLS") {
+  CHECK(refused({"--tls-cert=a", "--tls-key=b", "--tls-clients=required",
+                 "--listen-clients=http://127.0.0.1:1"})
+          .find("needs https")
+        != std::string::npos);
+}
