@@ -527,6 +527,7 @@ TEST_CASE("a repair neither rewrites a mark nor leaves one without a reason") {
   fs::create_symlink("/dev/full", dir / "DAMAGED.new");
   CHECK_THROWS(explain_damage(dir.path(), "a page is damaged"));
   CHECK_FALSE(read_distrust(dir.path()));
+  fs::remove(dir / "DAMAGED.new");
   write_distrust(dir.path(), "");
   explain_damage(dir.path(), "a page is damaged");
   CHECK(fs::is_empty(dir / "DAMAGED"));

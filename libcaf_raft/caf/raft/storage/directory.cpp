@@ -88,16 +88,9 @@ std::vector<std::string> data_files(const std::string& directory) {
 void write_mark(const std::string& directory, const char* name,
                 const std::string& reason) {
   auto path = fs::path{directory} / name;
-  auto written = guarded([&] {
-    auto to = file::open(path, O_WRONLY | O_CREAT | O_TRUNC);
-    sync_directory(directory);
-    to.write_at(0, as_bytes(reason));
-    to.flush();
-  });
-  if (written)
-    return;
+  auto written = guarded([&] { write_whole(path, as_bytes(reason)); });
   // The directory stays locked without this file.
-  if (!fs::exists(path))
+  if (!written && !fs::exists(path))
     give_name(fs::path{directory} / lock_file, path);
   if (!guarded([&] { sync_directory(directory); }))
     sync();
