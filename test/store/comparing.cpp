@@ -241,6 +241,20 @@ TEST_CASE("a comparison without a member of a split does not settle it") {
   x.sim.crash(wrong, crash_kind::process);
   x.sim.start(third);
   REQUIRE(awaits(comparison_result::equal));
+  SUBCASE("under the same leader") {
+  }
+  SUBCASE("under a leader that has not seen the split") {
+    for (auto i = 0; i < 2; ++i) {
+      raft::post_from_outside(x.cluster.process(third)->group,
+                              raft::request_snapshot{.replaces_log = true});
+      x.sim.run_for(100ms);
+    }
+    x.sim.crash(third, crash_kind::process);
+    x.sim.start(third);
+    x.sim.run_for(5s);
+    x.sim.transfer(leader, only_group, third, 2s, [](auto&) {});
+    REQUIRE(x.sim.run_until([&] { return x.sim.leader() == third; }, 5s));
+  }
   auto before = x.news_at(leader).verdict.entry;
   x.sim.start(wrong);
   x.sim.run_for(60s);

@@ -213,13 +213,15 @@ private:
   }
 
   /// A member in doubt serves nobody, so it does not wait for the leader's next comparison.
-  /// Nor does one that may report a difference which has ended.
+  /// Nor does one that may report a difference which has ended, or that knows of a split which
+  /// the leader may have forgotten.
   /// @returns Whether it has sent a command.
   bool ask_for_comparison(const raft::status& x) {
     auto now = raft::now(self_);
-    if (!(is_in_doubt() || may_have_missed_verdict()) || !x.leader
-        || !x.waiting_for.empty() || x.applied_index < log_end_at_start_
-        || now < next_request_)
+    auto wants_one = is_in_doubt() || may_have_missed_verdict()
+                     || (!disputants_.empty() && is_due());
+    if (!wants_one || !x.leader || !x.waiting_for.empty()
+        || x.applied_index < log_end_at_start_ || now < next_request_)
       return false;
     next_request_ = now + request_pause_;
     request_pause_ = std::min(2 * request_pause_, longest_request_pause);
