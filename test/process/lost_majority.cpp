@@ -179,6 +179,10 @@ TEST_CASE("members that have all set their files aside recover from them") {
   for (size_t id = 1; id <= 3; ++id)
     set_files_aside(servers, id);
   CHECK(run_line("kvnode log verify " + aside(1)).status == 2);
+  // A full disk may have no room for the new log.
+  temporary_directory bare;
+  std::filesystem::create_directory(bare.path() + "/damaged-1");
+  run_line("kvnode recover " + bare.path()).says(bare.path() + "/damaged-1");
   run_line("kvnode recover " + servers.data_dir(1)).says("Member 1 knows most");
   auto others = " " + aside(2) + " " + servers.data_dir(3);
   run_line("kvnode recover --yes " + aside(1) + others).says("cannot begin in");

@@ -17,6 +17,17 @@ namespace caf::raft::offline {
 
 namespace {
 
+/// A repair that has run out of space leaves all data in one of its folders.
+std::string advice_on_folders(const std::string& directory) {
+  std::error_code ignored;
+  std::string result;
+  for (auto& x : std::filesystem::directory_iterator{directory, ignored})
+    if (x.path().filename().string().starts_with(storage::before_repair.prefix))
+      result += (result.empty() ? ". Name its former data instead: " : " ")
+                + x.path().string();
+  return result;
+}
+
 class examined_member : public stopped_member {
 public:
   explicit examined_member(const std::string& directory) : path_(directory) {
@@ -25,7 +36,8 @@ public:
       throw storage::unusable(
         "a restore or a recovery into it has not finished. Repeat that");
     if (!storage::has_member_data(path_))
-      throw storage::unusable("it is no data directory of a member");
+      throw storage::unusable("it is no data directory of a member"
+                              + advice_on_folders(path_));
     // A copy may lack this file, and may be on a medium that is read-only.
     auto is_free = true;
     if (fs::exists(path_ + "/LOCK")) {
