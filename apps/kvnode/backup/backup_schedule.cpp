@@ -36,8 +36,8 @@ std::optional<raft::finding> backup_finding(const backup_report& from) {
     return raft::finding{
       "backups_fail", raft::log_level::warning,
       "The regular backups of this member fail: " + from.problem + ".",
-      "Check the directory " + schedule.directory
-        + " and its free space. The member tries again by itself."};
+      "A backup needs a leader, and free space in the directory "
+        + schedule.directory + ". The member tries again by itself."};
   auto since = std::max(from.started,
                         from.newest ? from.newest->time : raft::wall_time{});
   if (schedule.directory.empty()
