@@ -91,7 +91,7 @@ job keep_mark(const member_parts& member, const std::string& mark,
     } catch (const std::runtime_error& x) {
       // The next look tries again.
       if (!std::exchange(known->has_failed, true))
-        log.error(fmt::format("{}. Mend that before you stop this member, "
+        log.error(fmt::format("{}. Correct that before you stop this member, "
                               "since its next start needs {}",
                               x.what(), mark));
     }

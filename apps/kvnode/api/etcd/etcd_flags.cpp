@@ -122,9 +122,12 @@ bool is_complete(const std::string& text, const YAML::Node& root) {
       || text.find('\0') != text.npos)
     return true;
   const std::string key = "end-of-this-file";
-  std::string indent(static_cast<size_t>(root.begin()->first.Mark().column),
-                     ' ');
+  auto column = std::min(root.Mark().column, root.begin()->first.Mark().column);
+  std::string indent(static_cast<size_t>(column), ' ');
   try {
+    // Only the first document counts, and another one shows that it has ended.
+    if (YAML::LoadAll(text).size() > 1)
+      return true;
     const auto all = YAML::LoadAll(text + '\n' + indent + key + ": true\n");
     return all.back().IsMap() && all.back()[key].IsDefined();
   } catch (const YAML::Exception&) {

@@ -246,6 +246,8 @@ TEST_CASE("the file may end in any way that YAML allows") {
        {"name: a", "  name: a\n", "---\nname: a\n...\n", "name: a\n---\n",
         "name: a\r\ndata-dir:", "name: |\n  a", "name: a # it's fine",
         "name: a\ncors:\n- x", "\xef\xbb\xbfname: a", R"({"name": "a"})",
+        "? name\n: a", "name: a\n---\nnotes",
+
         "name: a\nlog-rotation-config-json: {maxsize: 1}"}) {
     CAPTURE(x);
     CHECK(from_file(x).get("name") == "a");
