@@ -52,7 +52,8 @@ size_t run_with_faults(uint64_t seed) {
   }
   faults.stop();
   clients.stop();
-  x.sim.run_for(40s);
+  // If the faults have held up a report, the leader waits four times as long for others.
+  x.sim.run_for(100s);
   x.check_equal();
   if (seed % 4 == 0)
     CHECK(x.errors.empty());
