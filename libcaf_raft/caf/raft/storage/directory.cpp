@@ -92,8 +92,14 @@ void write_mark(const std::string& directory, const char* name,
   // The directory stays locked without this file.
   if (!written && !fs::exists(path))
     give_name(fs::path{directory} / lock_file, path);
-  if (!guarded([&] { sync_directory(directory); }))
+  try {
+    sync_directory(directory);
+  } catch (const storage_error& why) {
+    if (why.code() != EMFILE && why.code() != ENFILE)
+      throw;
+    // This needs no file descriptor.
     sync();
+  }
 }
 
 std::optional<std::string> read_mark(const std::string& directory,
