@@ -89,6 +89,8 @@ TEST_CASE("an interrupted snapshot transfer is resumed") {
   auto away = leader % 3 + 1;
   servers.kill(away);
   write_many(servers, leader, 700, 300, 20'000);
+  await("the leader to remove entries that the member lacks",
+        [&] { return field_of(servers, leader, "first_index") > 300; });
   for (int i = 0; i < 5; ++i) {
     auto before = servers.log_of(away).size();
     servers.start(away);
