@@ -1,5 +1,6 @@
 #include "kvnode/jobs/comparer.hpp"
 
+#include "kvnode/jobs/comparison_schedule.hpp"
 #include "kvnode/jobs/store_jobs.hpp"
 #include "kvnode/store/comparison_rule.hpp"
 #include "kvnode/store/diverged_reason.hpp"
@@ -7,7 +8,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <set>
 #include <utility>
 
 namespace kvnode {
@@ -20,13 +20,6 @@ using namespace std::chrono_literals;
 constexpr auto comparer_pause = 100ms;
 /// Lets other actors of the thread have their turn, as during a snapshot.
 constexpr auto pause_while_hashing = 200us;
-/// The first pause after a verdict that states differ. It doubles each time.
-constexpr auto pause_after_divergence = 2s;
-constexpr int most_doublings = 16;
-/// A member in doubt asks for a comparison at least this often.
-constexpr raft::timespan longest_request_pause = 2min;
-/// A store without changes is compared after this many intervals.
-constexpr int intervals_when_idle = 12;
 
 /// The leader waits this long for missing reports, and for a multiple of the time that
 /// the last one has taken.
@@ -53,7 +46,7 @@ public:
     : self_(self),
       group_(std::move(group)),
       cfg_(std::move(settings)),
-      begun_(raft::now(self)) {
+      schedule_(cfg_.interval, raft::now(self)) {
     // This also keeps the actor alive as long as the group.
     group_->attach_functor(
       [to = me()] { raft::post_from_outside(to, raft::stopped{}); });
@@ -79,9 +72,7 @@ public:
     look_at_table();
     note_copies(x.value);
     if (auto& all = x.value.members.value)
-      std::erase_if(disputants_, [&](auto id) {
-        return std::ranges::count(all->members, id, &raft::member::id) == 0;
-      });
+      schedule_.note_members(*all);
     if (must_go(x.value.id))
       leave(x.value);
     else if (!stop_leading(x.value) && !take_part(x.value))
@@ -103,9 +94,10 @@ private:
   void look_at_table() {
     auto now = raft::now(self_);
     auto before = std::exchange(seen_, cfg_.content->comparisons().progress());
-    if (seen_.entry && seen_.entry != before.entry)
-      begun_ = last_report_ = now;
-    else if (seen_.reports.size() > before.reports.size())
+    auto has_begun = seen_.entry && seen_.entry != before.entry;
+    if (has_begun)
+      schedule_.note_begin(now);
+    if (has_begun || seen_.reports.size() > before.reports.size())
       last_report_ = now;
     if (seen_.verdict.entry != before.verdict.entry)
       note_verdict(before.verdict);
@@ -142,17 +134,12 @@ private:
     auto& x = seen_.verdict;
     if (seen_.is_judged() && x.right_hash == seen_.own_hash)
       set_is_copy(false);
-    auto named = diverged_in(x);
-    auto named_before = diverged_in(before);
-    auto is_same = named == named_before && x.rebuilt == before.rebuilt
-                   && is_split(x) == is_split(before);
-    loads_at_verdict_ = seen_.loads;
-    note_disputants(x);
-    doublings_ = is_same ? std::min(doublings_ + 1, most_doublings) : 0;
+    schedule_.note_verdict(x, seen_.loads);
     // The process before this one has reported those that are replayed.
     if (x.entry < log_end_at_start_)
       return;
-    for (auto id : named) {
+    auto named_before = diverged_in(before);
+    for (auto id : diverged_in(x)) {
       named_at_[id] = raft::now(self_);
       if (!named_before.contains(id))
         ++news_.times_named[id];
@@ -167,65 +154,30 @@ private:
     cfg_.log.say(level, verdict_text(x));
   }
 
-  static bool is_split(const comparison_verdict& x) {
-    return x.entry && conclusion_of(x) == comparison_result::split;
-  }
-
-  /// The others may agree while a member of a split is away. That settles nothing.
-  void note_disputants(const comparison_verdict& x) {
-    auto has_reported = [&](raft::server_id id) {
-      return std::ranges::count(x.hashes, id,
-                                &comparison_verdict::member_hash::member)
-             > 0;
-    };
-    if (is_split(x))
-      for (auto& report : x.hashes)
-        disputants_.insert(report.member);
-    else if (std::ranges::all_of(disputants_, has_reported))
-      disputants_.clear();
-  }
-
-  bool do_states_differ() const {
-    return is_split(seen_.verdict) || !disputants_.empty()
-           || !diverged_in(seen_.verdict).empty();
-  }
-
-  /// A snapshot may have replaced the verdict that has ended the difference.
-  bool may_have_missed_verdict() const {
-    return do_states_differ() && seen_.loads != loads_at_verdict_;
+  comparison_schedule::facts store_facts() const {
+    auto present = cfg_.content->present();
+    return {.now = raft::now(self_),
+            .has_history = present.has_history,
+            .is_idle = seen_.entry && present.newest == seen_.revision,
+            .is_in_doubt = is_in_doubt(),
+            .loads = seen_.loads};
   }
 
   bool is_due() const {
-    auto present = cfg_.content->present();
-    auto passed = raft::now(self_) - begun_;
-    if (!present.has_history)
-      return false;
-    if (do_states_differ()
-        && passed >= pause_after_divergence * (1 << doublings_))
-      return true;
-    auto is_idle = seen_.entry && present.newest == seen_.revision;
-    return cfg_.interval > 0s
-           && passed >= cfg_.interval * (is_idle ? intervals_when_idle : 1);
+    return schedule_.is_due(store_facts());
   }
 
   bool is_in_doubt() const {
     return cfg_.content->comparisons().is_in_doubt();
   }
 
-  /// A member in doubt serves nobody, so it does not wait for the leader's next comparison.
-  /// Nor does one that may report a difference which has ended, or that knows of a split which
-  /// the leader may have forgotten.
   /// @returns Whether it has sent a command.
   bool ask_for_comparison(const raft::status& x) {
-    auto now = raft::now(self_);
-    auto wants_one = is_in_doubt() || may_have_missed_verdict()
-                     || (!disputants_.empty() && is_due());
-    if (!wants_one || !x.leader || !x.waiting_for.empty()
-        || x.applied_index < log_end_at_start_ || now < next_request_)
+    if (!x.leader || !x.waiting_for.empty()
+        || x.applied_index < log_end_at_start_)
       return false;
-    next_request_ = now + request_pause_;
-    request_pause_ = std::min(2 * request_pause_, longest_request_pause);
-    return send(raft::request_kind::command, compare_states{});
+    return schedule_.asks(store_facts())
+           && send(raft::request_kind::command, compare_states{});
   }
 
   /// @returns Whether it has sent a command.
@@ -245,9 +197,10 @@ private:
     if (!seen_.is_open())
       return is_due() && send(raft::request_kind::command, compare_states{});
     auto facts = facts_from(x);
+    auto begun = schedule_.begun();
     auto patience = least_wait_for_reports
-                    + wait_for_slower_members * (last_report_ - begun_);
-    return (has_all_reports(facts) || raft::now(self_) - begun_ >= patience)
+                    + wait_for_slower_members * (last_report_ - begun);
+    return (has_all_reports(facts) || raft::now(self_) - begun >= patience)
            && send(raft::request_kind::command, judge(facts));
   }
 
@@ -345,22 +298,15 @@ private:
   comparison_progress seen_;
   comparison_news news_;
   std::map<raft::server_id, raft::time_point> named_at_;
-  /// When this member saw the last comparison begin, or else when it started.
-  raft::time_point begun_;
+  comparison_schedule schedule_;
   raft::time_point last_report_{};
   /// Until then, requests that wait for the verdict may not have seen it.
   raft::time_point quiet_until_{};
   raft::time_point next_handover_{};
-  raft::time_point next_request_{};
-  raft::timespan request_pause_ = pause_after_divergence;
   raft::index_t log_end_at_start_{};
   /// The loads of the table, and the received snapshots, as of the last status.
   uint64_t known_loads_ = 0;
   uint64_t received_ = 0;
-  uint64_t loads_at_verdict_ = 0;
-  /// The members of a split, until one comparison has had all of them.
-  std::set<raft::server_id> disputants_;
-  int doublings_ = 0;
   bool has_started_ = false;
   bool is_leaving_ = false;
 };
