@@ -243,17 +243,19 @@ TEST_CASE("no voter leaves for one that returns, unless the plan says so") {
   CHECK(text_of(promoted(smaller, all)) == "1 3");
 }
 
-TEST_CASE("voters that were to leave stay if their successors are removed") {
+TEST_CASE("voters that were to leave stay if one of their successors goes") {
   auto from = conf({1, 2, 3}, {}, {4, 5});
   for (auto id : {3, 4})
     from.members[static_cast<size_t>(id)].promote = true;
   for (auto id : {1, 2})
     from.members[static_cast<size_t>(id)].leave = true;
   CHECK(text_of(from) == "1 2! 3! 4? 5?");
-  auto one_less = *target_of(from, {change_kind::remove, {named(4)}});
-  CHECK(text_of(one_less) == "1 2! 3! 5?");
-  auto nobody = *target_of(one_less, {change_kind::remove, {named(5)}});
-  CHECK(text_of(nobody) == "1 2 3");
+  auto after = [&](const change& x) { return text_of(*target_of(from, x)); };
+  CHECK(after({change_kind::remove, {named(4)}}) == "1 2 3 5?");
+  CHECK(after({change_kind::demote, {named(4)}}) == "1 2 3 4~ 5?");
+  CHECK(after({change_kind::remove, {named(2)}}) == "1 3! 4? 5?");
+  CHECK(after({change_kind::add, {named(6)}}) == "1 2! 3! 4? 5? 6?");
+  CHECK(after({change_kind::set, {named(1), named(5)}}) == "1 2! 3! 5?");
 }
 
 TEST_CASE("the number of members and the length of addresses are limited") {

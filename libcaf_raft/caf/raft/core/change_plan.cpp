@@ -234,8 +234,14 @@ result_of<configuration> target_of(const configuration& from,
     return rejected("there would be no voter left");
   if (result.members.size() > max_members)
     return rejected("a group can have at most {} members", max_members);
-  // No new member is to be promoted any more, so none has to leave for it.
-  if (std::ranges::none_of(result.members, &is_new_voter))
+  // Voters leave only for all of their successors.
+  auto is_dropped = [&](const member& x) {
+    auto* now = find_member(result, x.id);
+    return is_new_voter(x) && (now == nullptr || !now->promote);
+  };
+  if (std::ranges::none_of(result.members, &is_new_voter)
+      || (request.kind != change_kind::set
+          && std::ranges::any_of(from.members, is_dropped)))
     for (auto& x : result.members)
       keep(result, x);
   return result;
