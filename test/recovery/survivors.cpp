@@ -173,3 +173,21 @@ TEST_CASE("each group has its own best survivor, and one without a majority is "
   CHECK(found.groups.at(0).best == 0);
   CHECK(found.groups.at(1).best == 1);
 }
+
+TEST_CASE("a log that ends before its owner's admission may lack members") {
+  auto newcomer = [](const configuration_ptr& members,
+                     const std::vector<left>& xs) {
+    auto all = survivors_of(members, xs);
+    auto found = compare_survivors(all)->groups.at(0);
+    auto& best = *all[found.best];
+    return is_newcomer(best, found.kept) ? best.id.value : 0;
+  };
+  CHECK(newcomer(three, {{1}}) == 0);
+  CHECK(newcomer(three, {{4}}) == 0);
+  CHECK(newcomer(three, {{6}}) == 6);
+  CHECK(newcomer(three, {{.id = 1, .incarnation = 9}}) == 1);
+  CHECK(newcomer(three, {{.id = 1, .incarnation = 9}, {2, 11}}) == 0);
+  auto later = *three;
+  later.removed = ids({6});
+  CHECK(newcomer(std::make_shared<configuration>(later), {{6}}) == 0);
+}

@@ -233,9 +233,8 @@ int recover_from(const recover_options& xs) {
   std::fflush(stdout);
   auto& found = from.found.groups.front();
   if (!from.found.refusal.empty())
-    return complain(fmt::format(
-      "recovery is refused: {}{}", from.found.refusal,
-      found.can_live ? "" : ". If it is another program, add --lost ID"));
+    return complain(fmt::format("recovery is refused: {}{}", from.found.refusal,
+                                found.can_live ? "" : ", with --lost ID"));
   if (!found.kept.last.index && !found.is_complete)
     return complain("recovery is refused: these members had not received any "
                     "data yet. Restore a backup");
@@ -279,7 +278,8 @@ int run_recover(const argument_list& args) {
      "Give a member of the new cluster another address, or add one that starts "
      "empty"},
     {"--lost", member_ids(xs.lost),
-     "These members are lost, although something answers at their addresses"},
+     "These members are lost, although something answers at their addresses, "
+     "or although they had not caught up and may not know all members"},
     {"--without-damaged", flag_for(xs.without_damaged),
      "Leave out the keys whose values are damaged in all directories"},
     {"--skip-entries", any_text(xs.skip_entries, "INDEX@TERM,..."),

@@ -20,8 +20,8 @@ struct examination {
 
 /// Reads and compares the directories. Also refuses recovery while anything accepts
 /// connections at the address of a member: it may lead, complete a majority, or know
-/// more.
-/// @param lost The members whose addresses are not tried.
+/// more. It refuses, too, if the best survivor may not know all members (`is_newcomer`).
+/// @param lost The members that are exempt from these two checks.
 result_of<examination> examine(const std::vector<std::string>& directories,
                                const std::set<server_id>& lost = {});
 

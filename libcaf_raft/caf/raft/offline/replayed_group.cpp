@@ -102,7 +102,8 @@ std::string still_running(const findings& found,
       result += name + " still answers. ";
   if (!result.empty())
     result += "A member that runs may complete a majority, or know more. Stop "
-              "it, and add its directory if it has one of this cluster";
+              "it, and add its directory if it has one of this cluster. If it "
+              "is another program, name the member as lost";
   return result;
 }
 

@@ -78,6 +78,11 @@ const stored_group* usable_copy(const stopped_member& from, group_id group) {
                                                                  : nullptr;
 }
 
+bool is_newcomer(const stopped_member& x, const stored_group& copy) {
+  return copy.last.index && !core::names(*copy.members, {x.id, x.incarnation})
+         && !core::is_removed(*copy.members, x.id);
+}
+
 std::optional<group_findings>
 compare_group(const survivor_list& survivors, group_id group,
               const std::map<server_id, index_t>& joined) {

@@ -49,6 +49,11 @@ result_of<findings> compare_survivors(const survivor_list& survivors);
 /// Returns a survivor's data of a group; null if no state can be made of it.
 const stored_group* usable_copy(const stopped_member& from, group_id group);
 
+/// Returns whether a survivor's log ends before the entry that has admitted it. The group
+/// may then have members that this copy does not list.
+/// @param copy A usable one, and not of a group that a catalog has placed.
+bool is_newcomer(const stopped_member& x, const stored_group& copy);
+
 /// Compares the copies of one group; none if no directory has a usable one.
 /// @param joined For a group of the catalog: the index at which each member has joined it.
 std::optional<group_findings>

@@ -5,6 +5,8 @@
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 
+#include <fmt/format.h>
+
 // Dereferencing a failure throws it, and `storage::guarded` returns it again.
 
 namespace caf::raft::offline {
@@ -38,6 +40,22 @@ result_of<std::vector<first_state>> replay_all(examination& from,
   });
 }
 
+/// `still_running` can only look for the members that a survivor knows.
+std::string unknown_members(const survivor_list& survivors,
+                            const findings& found,
+                            const std::set<server_id>& lost) {
+  for (auto& x : found.groups)
+    if (auto& best = *survivors[x.best];
+        is_newcomer(best, x.kept) && !lost.contains(best.id))
+      return fmt::format(
+        "member {0} was still catching up, so the cluster may have members "
+        "that it does not know. If those are a majority, start member {0} "
+        "again. Otherwise stop them, and add their directories. If none is "
+        "left, name member {0} as lost",
+        best.id.value);
+  return {};
+}
+
 } // namespace
 
 result_of<examination> examine(const std::vector<std::string>& directories,
@@ -68,6 +86,8 @@ examine_with(const std::vector<std::string>& directories,
     return found.error();
   if (found->refusal.empty())
     found->refusal = still_running(*found, lost);
+  if (found->refusal.empty())
+    found->refusal = unknown_members(survivors, *found, lost);
   return examination{directories, std::move(survivors), std::move(*found)};
 }
 

@@ -54,6 +54,9 @@ public:
     if (!decode_table(state.machine->query(question), catalog_))
       throw std::runtime_error{"the catalog cannot be read"};
     text_ += "The catalog: " + offline::evidence_of(*found, best.id) + "\n";
+    if (offline::is_newcomer(best, found->kept))
+      text_ += "That node was still catching up, so the cluster may have nodes "
+               "that it does not know. Make sure that none of them runs.\n";
     has_whole_catalog_ = found->is_complete;
   }
 
