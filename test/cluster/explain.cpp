@@ -247,6 +247,17 @@ TEST_CASE("a node that is not in its group is promised no election") {
   CHECK(explain(x).at(0).advice.find("member add") != std::string::npos);
 }
 
+TEST_CASE("a member that has lost its directory does not count on its vote") {
+  auto x = electing(role_name::follower);
+  x.incarnation = incarnation_t{4711};
+  CHECK(explain(x).at(0).level == log_level::warning);
+  CHECK(explain(x).at(0).advice.find("without it") != std::string::npos);
+  lose(x, 3);
+  CHECK(codes_of(x) == "no_majority 3; no_leader");
+  x.members.value = conf_ptr(conf({1}, {}, {3}));
+  CHECK(codes_of(x) == "unreachable 3; no_leader");
+}
+
 TEST_CASE("there is no leader because votes were refused") {
   auto by_2 = [](vote_refusal reason) {
     return [=](status& x) { refuse(x, 2, reason), lose(x, 3); };

@@ -306,6 +306,8 @@ TEST_CASE("a member joins only a cluster that knows one of its list") {
   f.arrive(cluster_id{77}, f.bootstrapped_by(1));
   CHECK(f.store_promises().size() == expected);
   CHECK(f.errors.size() == 1 - expected);
+  for (auto& text : f.errors)
+    CHECK(text.find("--cluster-id " + to_string(cluster_id{77})) != text.npos);
 }
 
 TEST_CASE("a member whose id is a guess tries the one that is expected") {

@@ -320,9 +320,9 @@ result_of<done> check_joined_members(const std::set<std::string>& others,
   return failure{
     errc::wrong_cluster,
     fmt::format(
-      "the running cluster {} expects a member at this address, but "
-      "knows none of the others in --cluster ({}). To join it, list its "
-      "members: {}. Otherwise remove this member from it",
+      "the running cluster {0} expects a member at this address, but "
+      "knows none of the others in --cluster ({1}). Its members are at {2}. To "
+      "join it, add --cluster-id {0}. Otherwise remove this member from it",
       to_string(msg.cluster), fmt::join(others, ", "), theirs)};
 }
 

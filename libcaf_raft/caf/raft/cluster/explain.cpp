@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 // Each rule adds what it finds in the status.
@@ -97,9 +98,17 @@ ids unreachable(const status& x) {
   });
 }
 
+/// Whether the members that this one knows list it with a directory that it has lost.
+bool awaits_readmission(const status& x) {
+  auto* self = core::find_member(*x.members.value, x.id);
+  return self != nullptr && self->incarnation && x.incarnation
+         && self->incarnation != x.incarnation;
+}
+
 bool may_have_majority(const status& x) {
-  return core::is_quorum(*x.members.value,
-                         [&](server_id id) { return !is_unreachable(x, id); });
+  return core::is_quorum(*x.members.value, [&](server_id id) {
+    return id == x.id ? !awaits_readmission(x) : !is_unreachable(x, id);
+  });
 }
 
 // -- text ---------------------------------------------------------------------
@@ -241,10 +250,12 @@ void connections(const status& x, findings& to) {
   // A learner names its last leader until it hears another.
   auto has_no_leader
     = !x.leader || (x.role == role_name::learner && contains(away, x.leader));
-  if (takes_part(x) && has_no_leader && !may_have_majority(x)) {
-    std::erase_if(away, [&](server_id id) {
-      return !core::is_voter(*x.members.value, id);
-    });
+  auto votes = [&](server_id id) {
+    return core::is_voter(*x.members.value, id);
+  };
+  if (takes_part(x) && has_no_leader && !may_have_majority(x)
+      && std::ranges::any_of(away, votes)) {
+    std::erase_if(away, std::not_fn(votes));
     to.add("no_majority", error,
            "No leader can be elected here: too many voters are unreachable. "
            "Missing: {}.",
@@ -342,6 +353,16 @@ void no_leader(const status& x, findings& to) {
            x.term.value)
       .advise("Ask another node for the members of this group. If this node is "
               "missing, add it with kvctl member add.");
+    return;
+  }
+  if (awaits_readmission(x)) {
+    to.add("no_leader", warning,
+           "No leader is known in term {}. This member has lost its directory "
+           "and has not caught up, so it has no vote, and may not know all "
+           "members.",
+           x.term.value)
+      .advise("The other voters have to elect a leader without it. Start those "
+              "that are down. If too few are left, recover the cluster.");
     return;
   }
   auto does = x.role == role_name::learner
