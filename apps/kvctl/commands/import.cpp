@@ -40,12 +40,16 @@ std::optional<exported_key> parse_exported(std::string_view line) {
   auto key = text_in(fields, "key");
   auto value = text_in(fields, "value");
   // So `kvctl list --json` marks its items.
-  if (value && fields.value("encoding", json{}) == "base64")
+  if (value && text_in(fields, "encoding") == "base64")
     value = kvnode::base64_decoded(*value);
-  if (!key || !value || key->empty())
+  // The items of `etcdctl get -w json` have base64 in `key` and `value`.
+  if (!key || !value || key->empty() || fields.contains("mod_revision"))
     return std::nullopt;
-  return exported_key{std::move(*key), std::move(*value),
-                      !fields.value("lease", json{}).is_null()};
+  // Copying a field would recurse as deep as it is nested.
+  auto lease = fields.find("lease");
+  auto has_lease = lease != fields.end() && !lease->is_null() && *lease != 0
+                   && *lease != "0";
+  return exported_key{std::move(*key), std::move(*value), has_lease};
 }
 
 /// Writes one key at a time. It ends at the first failure, and can then be repeated.

@@ -54,10 +54,23 @@ TEST_CASE("an import writes the keys that are missing and have no lease") {
   CHECK(x.keys["/kv/old"] == "older");
 }
 
+TEST_CASE("an import takes the lease 0 for none, and survives deep nesting") {
+  import_stage x;
+  auto deep = std::string(200'000, '[') + std::string(200'000, ']');
+  auto line = [](const std::string& field) {
+    return R"({"key":"a","value":"1",)" + field + "}\n";
+  };
+  CHECK(x.run({"import", "--overwrite"},
+              line(R"("lease":0)") + line(R"("lease":"0")")
+                + line(R"("encoding":)" + deep) + line(R"("lease":)" + deep))
+        == "done|3 written, 0 left as they are, 1 with a lease left out\n|");
+}
+
 TEST_CASE("an import fails at the first line that it cannot write") {
   for (const auto* line :
        {R"({"key":"b","value":"too large"})", R"({"key":"b")",
-        R"({"key":"b","value_base64":"?"})", "[]"}) {
+        R"({"key":"b","value_base64":"?"})", "[]",
+        R"({"key":"Yg==","mod_revision":2,"value":"MQ=="})"}) {
     import_stage x;
     auto end = x.run({"import"}, exported + "\n" + line + "\n" + exported);
     CAPTURE(end);
