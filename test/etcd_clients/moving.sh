@@ -73,6 +73,8 @@ check_moving() {
   "$kvnode" export "$work/backup" --format etcd >"$work/back.db" 2>"$work/export.log"
   head -c -5 "$work/back.db" >"$work/short.db"
   ! "$kvnode" snapshot status "$work/short.db" &>/dev/null || fail "a cut snapshot passes"
+  [[ $("$kvnode" snapshot status "$work/back.db" 2>&1) == *"bytes for --max-data"* ]] \
+    || fail "snapshot status does not say how much the data counts"
   # It checks the structure of the database.
   prints '*, *B' snapshot status "$work/back.db"
   prints '*restored snapshot*' snapshot restore "$work/back.db" "${moved_member[@]}" \

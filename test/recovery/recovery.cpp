@@ -115,6 +115,12 @@ TEST_CASE_FIXTURE(two_members,
   }
   CHECK(!examine({of(1).data_dir, of(2).data_dir})->found.refusal.empty());
   CHECK(!recover(examine({of(2).data_dir}).value(), {{one, {make_store}}}));
+  auto refusal_if_emptied = [&](const std::set<server_id>& lost) {
+    auto renew = [](stopped_member& x) { ++x.incarnation.value; };
+    return examine_with({of(2).data_dir}, lost, renew)->found.refusal;
+  };
+  CHECK(refusal_if_emptied({}).starts_with("member 2 was still catching up"));
+  CHECK(refusal_if_emptied({server_id{2}}).empty());
   auto from = examine({of(2).data_dir}).value();
   CHECK(from.found.groups.at(1).is_complete);
   std::string tried;
@@ -143,6 +149,9 @@ TEST_CASE("a new cluster begins above all earlier ones") {
   CHECK(first_entry(cfg)->term == term_t{100'001});
   cfg.known.index = index_t{86'400'000'000};
   CHECK(!first_entry(cfg));
+  cfg.known.index = index_t{86'409'500'000};
+  CHECK(first_entry(cfg).error().text.find(" 10 s behind")
+        != std::string::npos);
   cfg.known = {};
   cfg.now = {};
   CHECK(!first_entry(cfg));

@@ -112,6 +112,9 @@ bool print_snapshot(saved_state& from, const std::string& prefix) {
   from.findings.push_back(fmt::format(
     "etcd will begin at revision {}, {} authentication.", revision.value,
     from.store.state().users.is_enabled() ? "with" : "without"));
+  from.findings.emplace_back(
+    "Restore this one file for all members. Each export begins at another "
+    "revision, and members of etcd do not notice that they differ.");
   return std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
 }
 

@@ -2,6 +2,7 @@
 #include "kvnode/commands/commands.hpp"
 #include "kvnode/commands/restore.hpp"
 #include "kvnode/commands/source_options.hpp"
+#include "kvnode/offline/new_cluster.hpp"
 #include "kvnode/offline/saved_state.hpp"
 
 #include <fmt/format.h>
@@ -44,6 +45,17 @@ as_table(const std::vector<std::pair<std::string, std::string>>& columns) {
   return fmt::format("{0}\n{1}\n{0}\n{2}\n{0}\n", line, names, values);
 }
 
+/// Tells what a restore would, while etcd still runs. Stdout is that of etcdutl.
+void describe_move(const saved_state& x) {
+  for (auto& line : x.findings)
+    fmt::print(stderr, "{}\n", line);
+  new_cluster_settings cfg;
+  cfg.known_index = x.known_index;
+  cfg.now = std::chrono::system_clock::now();
+  if (auto first = first_revision(x.store, cfg); !first)
+    fmt::print(stderr, "A restore would be refused: {}.\n", first.error().text);
+}
+
 int print_snapshot_status(const argument_list& args) {
   enum class form_t : uint8_t { simple, json, table, fields };
   auto form = form_t::simple;
@@ -66,6 +78,8 @@ int print_snapshot_status(const argument_list& args) {
   if (saved.of_etcd && size % 512 == 0)
     fmt::print(stderr,
                "The file has no checksum, so its values are not verified.\n");
+  if (saved.of_etcd)
+    describe_move(saved);
   auto revision = saved.store.changes().present().newest.value;
   auto keys = saved.store.state().live().size();
   auto hash = decode_result(saved.store.store().query(encode_request(

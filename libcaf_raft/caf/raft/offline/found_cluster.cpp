@@ -93,11 +93,17 @@ result_of<entry_id> first_entry(const first_member& cfg) {
   auto age = std::max(cfg.now - sys_days{2020y / 1 / 1}, timespan{});
   entry_id result{std::max(term_t(age / 1s), cfg.known.term + 1),
                   index_t(age / cfg.time_per_entry)};
-  if (result.index <= cfg.known.index)
-    return failure{errc::invalid_argument,
-                   "the clock of this machine is behind the data: set it. If "
-                   "you have given a revision, check that first"};
-  return result;
+  if (result.index > cfg.known.index)
+    return result;
+  auto missing = static_cast<double>(cfg.known.index.value - result.index.value)
+                 * std::chrono::duration<double>{cfg.time_per_entry};
+  return failure{
+    errc::invalid_argument,
+    fmt::format("the first revision follows from the time, and the clock of "
+                "this machine is {} s behind revision {}. If the clock and "
+                "that revision are right, wait that long",
+                duration_cast<seconds>(missing).count() + 1,
+                cfg.known.index.value)};
 }
 
 result_of<founded_cluster>
