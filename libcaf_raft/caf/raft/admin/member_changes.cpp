@@ -151,9 +151,9 @@ result_of<ask_change> parse_new_member(const http_request& from,
 
 result_of<ask_change> parse_all_members(const http_request& from,
                                         const query_string& query) {
-  auto body = parse_body(from);
-  if (body.is_object() && body.contains("members"))
-    body = body["members"];
+  auto whole = parse_body(from);
+  // A copy would recurse as deep as the body is nested.
+  auto& body = whole.contains("members") ? whole["members"] : whole;
   if (!body.is_array() || body.empty())
     return invalid_change(
       "expected a list of members, as GET /members shows them");

@@ -1,7 +1,9 @@
 #include "kvnode/support/route_text.hpp"
 
 #include <doctest/doctest.h>
+
 #include <fmt/format.h>
+#include <pthread.h>
 
 #include <string>
 #include <string_view>
@@ -91,6 +93,24 @@ TEST_CASE("requests to /members are parsed as membership changes") {
         == "set 1@a:1 2@b:2");
   for (auto bad : {"[]", "{}", R"([{"voter":true}])", "[1]"})
     CHECK(put(bad) == "400");
+}
+
+TEST_CASE("a deeply nested list of members needs no large stack") {
+  auto put = [](void* result) -> void* {
+    auto body = R"({"members":)" + std::string(32'000, '[')
+                + std::string(32'000, ']') + "}";
+    *static_cast<std::string*>(result) = describe(routed("PUT /members", body));
+    return nullptr;
+  };
+  pthread_attr_t small;
+  pthread_attr_init(&small);
+  REQUIRE(pthread_attr_setstacksize(&small, 1 << 20) == 0);
+  pthread_t thread{};
+  std::string result;
+  REQUIRE(pthread_create(&thread, &small, put, &result) == 0);
+  pthread_join(thread, nullptr);
+  pthread_attr_destroy(&small);
+  CHECK(result == "400");
 }
 
 TEST_CASE("only members that already have a wildcard address may keep it") {
