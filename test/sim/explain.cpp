@@ -248,3 +248,35 @@ TEST_CASE("the leader stays reachable when idle, and over a reconnect") {
   }
   CHECK(unreachable == 0);
 }
+
+TEST_CASE("a follower makes room for a large entry, or says that it cannot") {
+  auto cfg = seeded(5);
+  cfg.group.max_command_bytes = 8 << 20;
+  asked_cluster sim{cfg};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id small{leader.value % 3 + 1};
+  sim.write(leader);
+  sim.disk(small).set_reserve(4 << 20);
+  auto write_large = [&] {
+    sim.submit(leader, one, request_kind::command,
+               to_bytes("put a " + std::string(5 << 20, 'x')), 5s,
+               [](const outcome&) {});
+  };
+  // Its log tells it of the lower reserve with the next write.
+  sim.write(leader);
+  auto before = sim.status_at(leader).last_index;
+  SUBCASE("its disk has space") {
+    write_large();
+  }
+  SUBCASE("its disk gets space later") {
+    sim.disk(small).fill(4 << 20);
+    write_large();
+    sim.await(small, "disk_full");
+    CHECK(sim.status_at(small).last_index == before);
+    sim.disk(small).clear_space();
+  }
+  sim.run_for(3s);
+  CHECK(sim.status_at(small).applied_index > before);
+  CHECK(sim.explanation_of(small).empty());
+}

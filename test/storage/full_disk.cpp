@@ -89,6 +89,16 @@ TEST_CASE_FIXTURE(fixture,
   CHECK(reclaim_space(*store) < 8);
 }
 
+TEST_CASE_FIXTURE(fixture, "the reserve can be raised, but not lowered") {
+  settings.reserve_bytes = 8 * MiB;
+  auto store = open_store(settings);
+  store->raise_reserve(10 * MiB);
+  store->raise_reserve(MiB);
+  reclaim_space(*store);
+  CHECK(store->free_space() >= 10 * MiB);
+  CHECK(store->free_space() < 11 * MiB);
+}
+
 TEST_CASE_FIXTURE(fixture, "no space is reserved beyond max_log_bytes") {
   uint64_t most = 4 * MiB;
   settings.max_log_bytes = [&] { return most; };

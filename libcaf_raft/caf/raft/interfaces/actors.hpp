@@ -181,10 +181,16 @@ struct seal_if_idle {};
 /// files outlive their names, so the member would go on until its next start fails.
 struct check_files {};
 
+/// From a follower, for as long as an entry does not fit. A leader with other settings
+/// may have accepted a command for which our reserve is too small.
+struct need_space {
+  size_t bytes = 0;
+};
+
 using log_actor
   = receiver_of<recover_group, report_stored, store, store_founding,
                 bootstrap_cluster, drain, sync_if_idle, seal_if_idle, wake,
-                drop_group, stop_log, check_files>;
+                drop_group, stop_log, check_files, need_space>;
 
 /// The answer to `read_log`.
 struct log_read {

@@ -168,6 +168,12 @@ public:
       retry_after(short_of_space_retry_interval);
   }
 
+  void on(need_space msg) {
+    // The follower hears of the free space only in steps.
+    store_->raise_reserve(msg.bytes + worth_telling(free_space_step));
+    reclaim_soon();
+  }
+
   void on(check_files) {
     // An application may remove its directory a moment before it stops the node.
     auto was_missing = std::exchange(log_is_missing_, !store_->is_in_place());

@@ -4,11 +4,15 @@
 #include "caf/raft/server/role_context.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace caf::raft {
 
 namespace {
+
+/// If so many bytes do not fit, the log itself reports that the disk is full.
+constexpr size_t fits_any_reserve = 1 << 20;
 
 /// One tenure as a follower: applies the rules (core/follower) and keeps the
 /// order of their effects.
@@ -156,6 +160,7 @@ public:
     // disk space.
     if (follower_.untaken && follower_.untaken->bytes <= writes().room())
       tell_leader(core::ask_again(follower_));
+    ask_for_space();
     release();
     compact();
   }
@@ -168,6 +173,17 @@ private:
   void describe(status& result) const override {
     auto learns = core::is_learner(follower_.state.members(), env_.me.id);
     result.role = learns ? role_name::learner : role_name::follower;
+    if (short_since_ && now() - *short_since_ > 3 * cfg().election_timeout)
+      result.trouble = "the disk has no room for a large entry of the leader";
+  }
+
+  /// While writes are under way, the log reserves what they use by itself.
+  void ask_for_space() {
+    auto& entries = follower_.untaken;
+    if (!entries || entries->bytes <= fits_any_reserve || writes().waits(now()))
+      return short_since_.reset();
+    short_since_ = short_since_.value_or(now());
+    post(self_, env_.disk, need_space{entries->bytes});
   }
 
   void tell_leader(const std::optional<append_result>& answer) const {
@@ -190,6 +206,8 @@ private:
   core::follower follower_;
   server_id reported_leader_;
   bool has_timer_ = false;
+  /// Since when the log has been asked for space in vain.
+  std::optional<time_point> short_since_;
   /// The snapshot that the present leader sends, as long as it is needed.
   snapshot_head_ptr offered_;
 };

@@ -185,6 +185,10 @@ public:
     return is_all;
   }
 
+  void raise_reserve(size_t bytes) override {
+    lmdb_.raise_reserve(bytes);
+  }
+
   /// Reads the newest entries from the pending writes, all others from LMDB. A write
   /// is pending until LMDB has it, so an entry that is not found here is found there.
   result_of<entries> read(group_id group, index_t first, index_t last,

@@ -459,6 +459,12 @@ bool lmdb_store::reclaim_space() {
          || reserved() >= wanted;
 }
 
+void lmdb_store::raise_reserve(size_t bytes) {
+  auto needed = (bytes / usable_of_reserved + 1) * 32 + least_overhead;
+  if (settings_.reserve_bytes != 0)
+    settings_.reserve_bytes = std::max(settings_.reserve_bytes, needed);
+}
+
 size_t lmdb_store::reserved() const {
   return without(reserved_end_, pages_.used());
 }

@@ -141,6 +141,8 @@ public:
 
   bool reclaim_space();
 
+  void raise_reserve(size_t bytes);
+
   /// Whether a write has met a page that is not as it was written.
   bool has_met_damage() const {
     return pages_.has_seen_change();

@@ -123,6 +123,12 @@ public:
   ///          again when there is time.
   virtual bool reclaim_space() = 0;
 
+  /// Makes `reclaim_space` reserve enough for this many bytes of records, if the
+  /// settings ask for less. That holds until the store is closed.
+  virtual void raise_reserve(size_t) {
+    // nop
+  }
+
   /// Reads entries from `first` on. Any thread may call this at any time.
   /// @param last      The end of the range, exclusive.
   /// @param max_bytes Limits the total size of the records. At least one entry

@@ -111,6 +111,9 @@ public:
   /// Ends `fill`.
   void clear_space();
 
+  /// The log keeps space ready for this many bytes of records; at first 64 MiB.
+  void set_reserve(size_t bytes);
+
   bool is_full() const {
     return full_;
   }
@@ -269,6 +272,7 @@ private:
   uint64_t operations_ = 0;
   uint64_t bytes_written_ = 0;
   size_t free_space_;
+  size_t reserve_;
   bool full_ = false;
   bool failing_ = false;
   bool write_through_ = false;

@@ -220,8 +220,7 @@ public:
       if (disk->observer_ != nullptr)
         disk->observer_->on_store(*disk, x);
       auto change = apply_to(disk->groups_, x);
-      disk->free_space_ = std::min(usual_space,
-                                   disk->free_space_ + change.freed);
+      disk->free_space_ = std::min(reserve(), disk->free_space_ + change.freed);
       auto& kept = newest.kept.try_emplace(x.group, change.kept).first->second;
       kept = std::min(kept, change.kept);
     }
@@ -280,8 +279,16 @@ public:
     if (disk->full_)
       return is_all;
     auto& space = disk->free_space_;
-    space = std::min(usual_space, space + free_space_step);
-    return is_all && space == usual_space;
+    space = std::min(reserve(), space + free_space_step);
+    return is_all && space == reserve();
+  }
+
+  void raise_reserve(size_t bytes) override {
+    raised_reserve_ = std::max(raised_reserve_, bytes);
+  }
+
+  size_t reserve() const {
+    return std::max(mount_->disk->reserve_, raised_reserve_);
   }
 
   result_of<entries> read(group_id group, index_t first, index_t last,
@@ -316,6 +323,7 @@ private:
   std::shared_ptr<mount> mount_;
   storage::identity owner_;
   uint64_t commits_ = 0;
+  size_t raised_reserve_ = 0;
   bool is_broken_ = false;
 };
 
@@ -324,7 +332,8 @@ private:
 sim_disk::sim_disk(server_id id, incarnation_t incarnation)
   : id_(id),
     incarnation_(incarnation),
-    free_space_(usual_space) {
+    free_space_(usual_space),
+    reserve_(usual_space) {
   // nop
 }
 
@@ -400,6 +409,11 @@ void sim_disk::wipe(incarnation_t incarnation) {
 
 void sim_disk::fill(size_t bytes) {
   full_ = true;
+  free_space_ = std::min(free_space_, bytes);
+}
+
+void sim_disk::set_reserve(size_t bytes) {
+  reserve_ = bytes;
   free_space_ = std::min(free_space_, bytes);
 }
 
