@@ -274,6 +274,13 @@ TEST_CASE("a follower makes room for a large entry, or says that it cannot") {
     write_large();
     sim.await(small, "disk_full");
     CHECK(sim.status_at(small).last_index == before);
+    // The leader must not count on it.
+    std::string refusal;
+    server_id third{small.value % 3 + 1};
+    sim.change(leader, one, {change_kind::remove, {{third, {}}}, {}, false},
+               false, 5s, [&](const auto& x) { refusal = x.text; });
+    sim.run_for(1s);
+    CHECK(refusal.find("has a full disk") != std::string::npos);
     sim.disk(small).clear_space();
   }
   sim.run_for(3s);

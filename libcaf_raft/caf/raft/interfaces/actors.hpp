@@ -184,6 +184,8 @@ struct check_files {};
 /// From a follower, for as long as an entry does not fit. A leader with other settings
 /// may have accepted a command for which our reserve is too small.
 struct need_space {
+  group_id group;
+  /// Zero if the entry is not needed any more.
   size_t bytes = 0;
 };
 

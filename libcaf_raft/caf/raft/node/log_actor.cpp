@@ -52,6 +52,9 @@ constexpr size_t full_below = 3 << 20;
 constexpr auto disk_is_full
   = "the disk is full: writes are refused until space is freed";
 
+constexpr auto entry_does_not_fit
+  = "the disk has no room for a large entry of the leader";
+
 /// Space for a few large commands, in bytes. A group starts once this much is
 /// reserved, or as much as there is.
 constexpr size_t enough_space = 8 << 20;
@@ -93,13 +96,16 @@ public:
     // Reserve space first, so that the first writes are not refused.
     reclaim_up_to(enough_space);
     if (!report_free_space())
-      post(self_, msg.server, space_report(store_->free_space()));
+      post(self_, msg.server, space_report(msg.group, store_->free_space()));
     post_self(self_, sync_if_idle{});
   }
 
   void on(const report_stored& msg) {
     auto& client = groups_[msg.group];
     client.role = msg.to;
+    // That was the need of the former role.
+    if (needs_.contains(msg.group))
+      on(need_space{msg.group, 0});
     if (client.stored)
       post(self_, client.role, log_stored{*client.stored});
   }
@@ -169,8 +175,12 @@ public:
   }
 
   void on(need_space msg) {
-    // The follower hears of the free space only in steps.
-    store_->raise_reserve(msg.bytes + worth_telling(free_space_step));
+    if (failed_ || !groups_.contains(msg.group))
+      return;
+    needs_[msg.group].bytes = msg.bytes;
+    store_->raise_reserve(msg.bytes);
+    reclaim_space();
+    report_free_space();
     reclaim_soon();
   }
 
@@ -201,6 +211,13 @@ private:
     stored_listener role;
     /// The newest write that is durable, if there is one.
     std::optional<durable<write_id>> stored;
+  };
+
+  /// The last `need_space` of a group.
+  struct need {
+    size_t bytes = 0;
+    /// For this group, the disk counts as full.
+    bool is_denied = false;
   };
 
   /// The facts that are reported when a write is durable.
@@ -357,6 +374,7 @@ private:
       if (x.dropped) {
         sums.erase(x.group);
         groups_.erase(x.group);
+        needs_.erase(x.group);
         post(self_, *x.dropped, stopped{});
       }
       receipts_.pop_front();
@@ -437,6 +455,7 @@ private:
   /// @returns Whether there was a change, and all groups were told.
   bool report_free_space() {
     auto space = store_->free_space();
+    answer_needs(space);
     auto was_full = is_full_;
     if (space < full_below && space_is_all_ && !was_full) {
       is_full_ = true;
@@ -458,15 +477,33 @@ private:
     return true;
   }
 
-  disk_space space_report(size_t space, size_t about_to_write = 0) const {
+  /// Tells a follower when its large entry fits, or when no more can be reserved for it.
+  void answer_needs(size_t space) {
+    for (auto& [group, x] : needs_) {
+      auto fits = space >= x.bytes;
+      auto was_denied = x.is_denied;
+      x.is_denied = !fits && (was_denied || space_is_all_);
+      if (x.is_denied && !was_denied)
+        say_.of_group(group).error(entry_does_not_fit);
+      if (fits || x.is_denied != was_denied)
+        post(self_, groups_.at(group).server, space_report(group, space));
+    }
+    std::erase_if(needs_, [space](auto& x) { return space >= x.second.bytes; });
+  }
+
+  disk_space space_report(group_id group, size_t space,
+                          size_t about_to_write = 0) const {
     auto last = is_blocked_ ? 0 : space - std::min(space, small_space_step);
+    if (auto i = needs_.find(group);
+        i != needs_.end() && i->second.is_denied && !is_full_)
+      return {space, entry_does_not_fit, about_to_write, true, last};
     return {space, is_full_ ? disk_is_full : "", about_to_write, is_short_,
             last};
   }
 
   void tell_space(size_t space, size_t about_to_write = 0) {
     for (auto& [group, client] : groups_)
-      post(self_, client.server, space_report(space, about_to_write));
+      post(self_, client.server, space_report(group, space, about_to_write));
   }
 
   scheduled_actor* self_;
@@ -474,6 +511,7 @@ private:
   logger say_;
   fatal_handler fatal_;
   std::map<group_id, client> groups_;
+  std::map<group_id, need> needs_;
   /// The writes that are not committed yet.
   std::vector<log_write> queue_;
   /// One for each write that was not reported as durable, oldest first. The

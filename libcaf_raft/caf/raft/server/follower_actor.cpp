@@ -4,14 +4,13 @@
 #include "caf/raft/server/role_context.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 namespace caf::raft {
 
 namespace {
 
-/// If so many bytes do not fit, the log itself reports that the disk is full.
+/// If so many bytes do not fit, the log knows by itself that the disk is full.
 constexpr size_t fits_any_reserve = 1 << 20;
 
 /// One tenure as a follower: applies the rules (core/follower) and keeps the
@@ -173,17 +172,16 @@ private:
   void describe(status& result) const override {
     auto learns = core::is_learner(follower_.state.members(), env_.me.id);
     result.role = learns ? role_name::learner : role_name::follower;
-    if (short_since_ && now() - *short_since_ > 3 * cfg().election_timeout)
-      result.trouble = "the disk has no room for a large entry of the leader";
   }
 
-  /// While writes are under way, the log reserves what they use by itself.
   void ask_for_space() {
-    auto& entries = follower_.untaken;
-    if (!entries || entries->bytes <= fits_any_reserve || writes().waits(now()))
-      return short_since_.reset();
-    short_since_ = short_since_.value_or(now());
-    post(self_, env_.disk, need_space{entries->bytes});
+    auto bytes = follower_.untaken ? follower_.untaken->bytes : 0;
+    auto needs_space = bytes > fits_any_reserve;
+    // While writes are under way, the log reserves what they use by itself.
+    if (needs_space && writes().waits(now()))
+      return;
+    if (std::exchange(needs_space_, needs_space) || needs_space)
+      post(self_, env_.disk, need_space{env_.group, needs_space ? bytes : 0});
   }
 
   void tell_leader(const std::optional<append_result>& answer) const {
@@ -206,8 +204,8 @@ private:
   core::follower follower_;
   server_id reported_leader_;
   bool has_timer_ = false;
-  /// Since when the log has been asked for space in vain.
-  std::optional<time_point> short_since_;
+  /// As the log has last been told.
+  bool needs_space_ = false;
   /// The snapshot that the present leader sends, as long as it is needed.
   snapshot_head_ptr offered_;
 };

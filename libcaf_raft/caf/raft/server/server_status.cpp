@@ -162,8 +162,7 @@ void server_state::add_own_part(status& to) const {
   to.version = to_string(this_release);
   to.priority = env_.cfg.priority;
   to.machine_version = versions_.describe(newest_);
-  if (!disk_space_.problem.empty())
-    to.trouble = disk_space_.problem;
+  to.trouble = disk_space_.problem;
   to.log_free_bytes = disk_space_.free_space;
   to.leader_changes = leader_changes_;
   to.open_requests = open_.size();
