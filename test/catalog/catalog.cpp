@@ -421,6 +421,9 @@ TEST_CASE_FIXTURE(cluster,
   nodes.clear();
   me.data_dir = directory(2);
   in_backup::found_cluster({me.data_dir, me.id, me.members}, backup).value();
+  // Without this file, a program with other types would start there.
+  CHECK(fs::file_size(directory(2) + "/7.types")
+        == fs::file_size(directory(1) + "/7.types"));
   CHECK(add_five() == 10);
 }
 

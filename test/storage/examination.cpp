@@ -536,10 +536,13 @@ TEST_CASE("a repair neither rewrites a mark nor leaves one without a reason") {
 TEST_CASE("an interrupted recovery leaves the old data or the new") {
   const std::string fresh = "unfinished-cluster/";
   const std::vector<std::pair<std::string, std::string>> moves{
+    {"1.types", fresh + "former/1.types"},
     {"snapshots", fresh + "former/snapshots"},
     {"journal", fresh + "former/journal"},
     {"log", fresh + "former/log"},
     {fresh + "snapshots", "snapshots"},
+    {fresh + "1.types", "1.types"},
+    {fresh + "2.types", "2.types"},
     {fresh + "log", "log"}};
   for (size_t count = 0; count <= moves.size(); ++count) {
     CAPTURE(count);
@@ -551,8 +554,9 @@ TEST_CASE("an interrupted recovery leaves the old data or the new") {
       fs::rename(dir / from, dir / to);
     settle_unfinished_cluster(dir.path());
     auto is_new = count == moves.size();
-    for (std::string name : {"snapshots", "log"})
+    for (std::string name : {"1.types", "snapshots", "log"})
       CHECK(read_whole(dir / name) == (is_new ? fresh + name : name));
+    CHECK(fs::exists(dir / "2.types") == is_new);
     CHECK(fs::exists(dir / (is_new ? "before-recovery-1/journal" : "journal")));
     CHECK(!fs::exists(dir / fresh));
   }

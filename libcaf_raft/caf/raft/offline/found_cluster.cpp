@@ -63,6 +63,10 @@ void write_directory(const path& where, const first_member& cfg,
                                      groups);
   log->commit(bases).value();
   log->sync().value();
+  for (auto& x : groups)
+    storage::keep_types(where, x.group, x.machine->describe_types(), false,
+                        groups.front().group)
+      .value();
 }
 
 /// If root has written the files, the member's user could not read them.

@@ -56,7 +56,12 @@ struct saved_machine : state_machine {
     return std::move(state);
   }
 
+  std::string describe_types() const override {
+    return types;
+  }
+
   std::unique_ptr<state_view> state;
+  std::string types;
 };
 
 offline::first_state first_state_of(backup_reader& file,
@@ -66,6 +71,7 @@ offline::first_state first_state_of(backup_reader& file,
       fmt::format("the backup lacks group {}: {}", x.id.value, x.problem));
   auto machine = std::make_shared<saved_machine>();
   machine->state = std::make_unique<saved_view>(file, x);
+  machine->types = x.state.types;
   offline::first_state result{
     .group = x.id, .machine = machine, .time = x.state.time};
   machine->state->read(result.ledger, x.state.ledger_size);

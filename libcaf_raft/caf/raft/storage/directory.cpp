@@ -68,14 +68,21 @@ constexpr auto outdated_file = "OUTDATED";
 /// Has the files while they are being set aside.
 constexpr auto unfinished_folder = "/damaged.new";
 
+/// Returns the names of the files that `keep_types` has written.
+std::vector<std::string> type_files(const std::string& directory) {
+  std::vector<std::string> result;
+  for (auto& x : fs::directory_iterator{directory})
+    if (x.path().extension() == ".types")
+      result.push_back(x.path().filename());
+  return result;
+}
+
 /// Returns the names of the files that hold the data of a member. The log is the last
 /// one: a member that has lost other parts does not take part.
 std::vector<std::string> data_files(const std::string& directory) {
-  std::vector<std::string> result;
-  for (auto& x : fs::directory_iterator{directory})
-    if (x.path().extension() == ".types"
-        || x.path().filename() == member_note_name)
-      result.push_back(x.path().filename());
+  auto result = type_files(directory);
+  if (fs::exists(fs::symlink_status(fs::path{directory} / member_note_name)))
+    result.emplace_back(member_note_name);
   for (auto* name : {distrust_file, outdated_file, in_machine::state_folder,
                      "snapshots", "journal", "log"})
     if (fs::exists(fs::path{directory} / name))
@@ -188,6 +195,7 @@ std::string install_unfinished_cluster(const std::string& directory) {
   sync_directory(unfinished);
   move_files(data_files(directory), directory, former);
   move_files({"snapshots"}, unfinished, directory);
+  move_files(type_files(unfinished), unfinished, directory);
   // The log makes it a member.
   move_files({"log"}, unfinished, directory);
   return settle_unfinished_cluster(directory);
@@ -202,8 +210,10 @@ std::string settle_unfinished_cluster(const std::string& directory) {
   auto unfinished = former.parent_path();
   std::string result;
   if (fs::exists(former) && fs::exists(unfinished / "log")) {
-    if (!fs::exists(unfinished / "snapshots"))
+    if (!fs::exists(unfinished / "snapshots")) {
+      move_files(type_files(directory), directory, unfinished);
       move_files({"snapshots"}, directory, unfinished);
+    }
     move_files(data_files(former), former, directory);
     fs::remove(former);
     sync_directory(unfinished);
