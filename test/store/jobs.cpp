@@ -191,3 +191,26 @@ TEST_CASE_FIXTURE(job_scene,
   sim.start(voters[1]);
   CHECK(sim.run_until([this] { return rebuilds == 1; }, 2min));
 }
+
+TEST_CASE_FIXTURE(job_scene,
+                  "a late record of the process before is replaced") {
+  members.cluster.keeps_urls = true;
+  // The second start finds its record.
+  for (int i = 0; i < 2; ++i) {
+    start_job([](auto&) {});
+    sim.run_for(5s);
+  }
+  auto stored = false;
+  members.cluster.ask(voters.front(), member_record{member, "former"},
+                      [&](auto& x) { stored = x.error == store_error::none; });
+  sim.run_for(5s);
+  REQUIRE(stored);
+  std::string name;
+  members.cluster.ask(member, describe_store{}, [&](const store_result& x) {
+    for (auto& y : x.members)
+      if (y.id == member)
+        name = y.name;
+  });
+  sim.run_for(500ms);
+  CHECK(name == "member");
+}

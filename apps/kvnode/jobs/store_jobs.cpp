@@ -135,8 +135,10 @@ public:
 
   void run() {
     is_stored_ = is_stored_ && is_up_to_date(told_, own_limits());
-    if (is_stored_ || !ctx_.news.has_leader || is_busy())
+    if (!ctx_.news.has_leader || is_busy())
       return;
+    if (is_stored_)
+      return watch_inherited();
     // A member without space may be unable to read. And only a later entry can take its
     // record back, since that record may not be committed yet.
     has_lacked_space_ = has_lacked_space_ || own_limits().lacks_space;
@@ -145,17 +147,12 @@ public:
     // A local copy could show a record that a later entry has replaced.
     send(raft::request_kind::query, describe_store{},
          [this](const store_result& x, raft::index_t) {
-           auto own = record();
-           auto found = std::ranges::find_if(x.members, [&](auto& y) {
-             return y.id == own.id && y.name == own.name
-                    && y.client_urls == own.client_urls
-                    && is_up_to_date(y.limits, own.limits);
-           });
-           is_stored_ = found != x.members.end();
+           const auto* found = find_own(x);
+           is_stored_ = is_inherited_ = found != nullptr;
            if (is_stored_)
              told_ = found->limits;
            else
-             store(own, [](auto) {});
+             store(record(), [](auto) {});
          });
   }
 
@@ -175,11 +172,35 @@ public:
            told_ = limits;
            has_lacked_space_ = limits.lacks_space;
            is_stored_ = true;
+           is_inherited_ = false;
            then(entry);
          });
   }
 
 private:
+  /// Returns the record of this member if that is up to date.
+  const member_record* find_own(const store_result& x) const {
+    auto own = record();
+    auto found = std::ranges::find_if(x.members, [&](auto& y) {
+      return y.id == own.id && y.name == own.name
+             && y.client_urls == own.client_urls
+             && is_up_to_date(y.limits, own.limits);
+    });
+    return found == x.members.end() ? nullptr : &*found;
+  }
+
+  /// The process before this one may have sent a record that is committed only later.
+  void watch_inherited() {
+    if (!is_inherited_ || has_seen_all() || ctx_.now() < next_look_)
+      return;
+    next_look_ = ctx_.now() + pause_when_idle;
+    send(raft::request_kind::local_query, describe_store{},
+         [this](const store_result& x, raft::index_t seen) {
+           seen_ = seen;
+           is_stored_ = is_stored_ && find_own(x) != nullptr;
+         });
+  }
+
   member_limits own_limits() const {
     auto result = ctx_.cfg.limits ? ctx_.cfg.limits() : member_limits{};
     // A member of 0.3.0 would ignore that limit, and accept writes that others refuse. So until
@@ -193,6 +214,9 @@ private:
   }
 
   bool is_stored_ = false;
+  /// This process has found its record, and has not sent one since.
+  bool is_inherited_ = false;
+  raft::time_point next_look_{};
   bool has_lacked_space_ = false;
   member_limits told_;
 };

@@ -233,7 +233,8 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
                                       const raft::group_actor& group) {
     starting_->group = group;
     starting_->needed = truth.newest();
-    starting_->urls = fmt::format("http://start-{}:1", ++starts_);
+    starting_->urls = fmt::format("http://start-{}:1",
+                                  keeps_urls ? starts_ : ++starts_);
     auto tell = [this, id, content = starting_->content,
                  self = std::weak_ptr{starting_},
                  needed = starting_->needed](const group_news& x) {

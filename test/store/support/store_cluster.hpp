@@ -117,6 +117,8 @@ public:
   std::function<void(raft::server_id, const expire_lease&)> on_due;
   /// Is called at each start of a member, to start further actors.
   std::function<void(raft::server_id, store_process&)> on_start;
+  /// Further starts announce the same URL as the last one.
+  bool keeps_urls = false;
   /// The most that one read with a limit may find.
   uint64_t page_bytes = transaction_limits{}.result_bytes;
 
