@@ -307,7 +307,8 @@ TEST_CASE("a member joins only a cluster that knows one of its list") {
   CHECK(f.store_promises().size() == expected);
   CHECK(f.errors.size() == 1 - expected);
   for (auto& text : f.errors)
-    CHECK(text.find("--cluster-id " + to_string(cluster_id{77})) != text.npos);
+    CHECK(text.find("--cluster-id to " + to_string(cluster_id{77}))
+          != text.npos);
 }
 
 TEST_CASE("a member whose id is a guess tries the one that is expected") {

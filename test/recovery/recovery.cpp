@@ -121,6 +121,14 @@ TEST_CASE_FIXTURE(two_members,
   };
   CHECK(refusal_if_emptied({}).starts_with("member 2 was still catching up"));
   CHECK(refusal_if_emptied({server_id{2}}).empty());
+  {
+    auto unlisted = examine({of(2).data_dir}).value();
+    unlisted.found.members.back().clear();
+    CHECK(dry_run(sys, unlisted, programs, directory.path + "/no")
+            .error()
+            .text.find("findings::members")
+          != std::string::npos);
+  }
   auto from = examine({of(2).data_dir}).value();
   CHECK(from.found.groups.at(1).is_complete);
   std::string tried;

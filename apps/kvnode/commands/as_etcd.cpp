@@ -189,10 +189,12 @@ options options_as_etcd(const argument_list& args,
   if (place.is_guess)
     result.node.on_other_id = &start_again_as;
   result.node.other_members = place.others;
-  result.node.option_names = {{"--cluster", "--initial-cluster"},
-                              {"--id", "--name"},
-                              {"--join", "--initial-cluster-state existing"},
-                              {"--listen", "--listen-peer-urls"}};
+  result.node.option_names
+    = {{"--cluster", "--initial-cluster"},
+       {"--cluster-id", "the variable KVNODE_CLUSTER_ID"},
+       {"--id", "--name"},
+       {"--join", "--initial-cluster-state existing"},
+       {"--listen", "--listen-peer-urls"}};
   // Scripts wait for it.
   result.ready_line = "ready to serve client requests";
   return result;

@@ -10,6 +10,7 @@
 #include "kvnode/process/log_output.hpp"
 
 #include <caf/raft/entry_ids.hpp>
+#include <caf/raft/offline/survivors.hpp>
 
 #include <fmt/format.h>
 
@@ -75,6 +76,10 @@ saved_state load_stopped_member(const std::string& path,
         "last ones may never have been acknowledged. Other members may have "
         "later ones.",
         x.snapshot.index.value + 1, x.last.index.value));
+  for (auto& x : member->groups)
+    if (x.members && raft::offline::is_newcomer(*member, x))
+      result.findings.emplace_back(
+        "This member was still catching up. Other members have later entries.");
   return result;
 }
 

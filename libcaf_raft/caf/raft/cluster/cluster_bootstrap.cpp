@@ -322,7 +322,7 @@ result_of<done> check_joined_members(const std::set<std::string>& others,
     fmt::format(
       "the running cluster {0} expects a member at this address, but "
       "knows none of the others in --cluster ({1}). Its members are at {2}. To "
-      "join it, add --cluster-id {0}. Otherwise remove this member from it",
+      "join it, set --cluster-id to {0}. Otherwise remove this member from it",
       to_string(msg.cluster), fmt::join(others, ", "), theirs)};
 }
 

@@ -352,7 +352,8 @@ void no_leader(const status& x, findings& to) {
            "not in the group.",
            x.term.value)
       .advise("Ask another node for the members of this group. If this node is "
-              "missing, add it with kvctl member add.");
+              "missing, add it with kvctl member add. If it is listed, it has "
+              "not caught up, and the other voters have to elect a leader.");
     return;
   }
   if (awaits_readmission(x)) {

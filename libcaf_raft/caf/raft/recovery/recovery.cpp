@@ -31,6 +31,15 @@ result_of<std::vector<first_state>> replay_all(examination& from,
                                                const group_programs& groups) {
   if (!from.found.refusal.empty())
     return failure{errc::rejected, from.found.refusal};
+  if (auto id = from.survivors.front()->id.value;
+      id == 0 || id > from.found.members.size()
+      || from.found.members[id - 1].empty())
+    return failure{
+      errc::invalid_argument,
+      fmt::format("the first directory is that of member {}, which the cluster "
+                  "does not list. Name another one first, or put its address "
+                  "into findings::members",
+                  id)};
   return storage::guarded([&] {
     std::vector<first_state> result;
     result.reserve(from.found.groups.size());
