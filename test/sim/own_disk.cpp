@@ -379,6 +379,18 @@ TEST_CASE("only what needs the machine's disk waits for it") {
   CHECK(answered == "get cold, put cold 1, put b 1, ");
 }
 
+TEST_CASE("each commit of a store has the index of its last command") {
+  store_files files;
+  {
+    auto x = files.open("x", 2);
+    for (uint64_t i = 1; i <= 3; ++i)
+      x->machine().apply(index_t{i}, example::append{"a", "x"});
+  }
+  auto x = files.open("x");
+  CHECK(x->applied_index() == index_t{2});
+  CHECK(x->machine().query(example::get{"a"}) == "xx");
+}
+
 TEST_CASE("the view of a store does not see later commands") {
   store_files files;
   auto x = files.open("x");

@@ -91,12 +91,6 @@ TEST_CASE_FIXTURE(fixture,
 
 TEST_CASE_FIXTURE(fixture, "the reserve can be raised, but not lowered") {
   settings.reserve_bytes = 8 * MiB;
-  SUBCASE("without a limit") {
-    settings.max_log_bytes = {};
-  }
-  SUBCASE("beyond max_log_bytes") {
-    settings.max_log_bytes = [] { return 12 * MiB; };
-  }
   auto store = open_store(settings);
   store->raise_reserve(10 * MiB);
   store->raise_reserve(MiB);

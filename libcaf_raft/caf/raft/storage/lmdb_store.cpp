@@ -37,9 +37,6 @@ constexpr size_t usable_of_reserved = 15;
 /// The same for pages that were freed: their list takes pages, too.
 constexpr size_t usable_of_freed = 14;
 
-/// For the entries that a compaction leaves, beside a large one.
-constexpr size_t room_for_the_rest = 4 << 20;
-
 /// How much space is reserved at a time: little enough not to delay the next
 /// commit noticeably.
 constexpr size_t reserve_step = 1 << 20;
@@ -456,22 +453,16 @@ bool lmdb_store::reclaim_space() {
   env_.check_readers();
   auto most = settings_.max_log_bytes ? settings_.max_log_bytes() : UINT64_MAX;
   // The limit is only for growth. After a restart, the former reserve has to be taken again.
-  most = std::max<uint64_t>({most, data_.size(), least_file_});
+  most = std::max<uint64_t>(most, data_.size());
   auto left = without(std::min(limit_, most), pages_.used() + reserved());
   return left == 0 || !reserve(std::min<uint64_t>(reserve_step, left))
          || reserved() >= wanted;
 }
 
 void lmdb_store::raise_reserve(size_t bytes) {
-  if (bytes == 0)
-    return;
   auto needed = (bytes / usable_of_reserved + 1) * 32 + least_overhead;
   if (settings_.reserve_bytes != 0)
     settings_.reserve_bytes = std::max(settings_.reserve_bytes, needed);
-  // So it fits at least after a compaction, into pages that were freed.
-  least_file_ = std::max(least_file_,
-                         needed / usable_of_freed * usable_of_reserved
-                           + for_groups() + room_for_the_rest);
 }
 
 size_t lmdb_store::reserved() const {

@@ -190,8 +190,6 @@ private:
   bool reserve(size_t bytes);
 
   store_settings settings_;
-  /// The file may grow to this size in spite of `max_log_bytes`.
-  size_t least_file_ = 0;
   /// The size beyond which nothing is reserved. The last tenth of the map is kept
   /// for transactions that free space.
   uint64_t limit_ = settings_.map_size / 10 * 9;

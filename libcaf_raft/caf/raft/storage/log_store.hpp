@@ -124,8 +124,7 @@ public:
   virtual bool reclaim_space() = 0;
 
   /// Makes `reclaim_space` reserve enough for this many bytes of records, if the
-  /// settings ask for less, and lets the file grow as far as an empty log would have
-  /// to for them. That holds until the store is closed.
+  /// settings ask for less. That holds until the store is closed.
   virtual void raise_reserve(size_t) {
     // nop
   }
