@@ -373,6 +373,25 @@ TEST_CASE("more space is noticed without a write if there is little") {
   CHECK(said.back().free_space == 32 * MiB);
 }
 
+TEST_CASE("a need for space is answered only when the answer changes") {
+  fixture f;
+  f.begin();
+  f.disk->full = true;
+  f.server.take<disk_space>();
+  auto answers_to = [&](size_t bytes) {
+    std::vector<std::string> result;
+    for (int i = 0; i < 3; ++i)
+      f.tell(f.log, need_space{group, bytes});
+    for (auto& x : f.server.take<disk_space>())
+      result.emplace_back(x.problem.empty() ? "fine" : "full");
+    return result;
+  };
+  CHECK(answers_to(2 * MiB) == std::vector<std::string>{"fine"});
+  CHECK(answers_to(40 * MiB) == std::vector<std::string>{"full"});
+  f.tell(f.log, report_stored{group, f.role.as<stored_listener>()});
+  CHECK(f.server.take<disk_space>().at(0).problem.empty());
+}
+
 TEST_CASE("a failure to reserve space ends the member at once") {
   fixture f;
   f.begin();

@@ -91,7 +91,15 @@ TEST_CASE_FIXTURE(fixture,
 
 TEST_CASE_FIXTURE(fixture, "the reserve can be raised, but not lowered") {
   settings.reserve_bytes = 8 * MiB;
+  SUBCASE("without a journal") {
+    settings.journal_bytes = 0;
+  }
+  SUBCASE("with writes in the journal") {
+    settings.journal_bytes = 4 * MiB;
+  }
   auto store = open_store(settings);
+  for (uint64_t i = 1; i <= 10; ++i)
+    put(*store, appending(make_entries(i, 1, 1, 10'000)));
   store->raise_reserve(10 * MiB);
   store->raise_reserve(MiB);
   reclaim_space(*store);

@@ -177,8 +177,12 @@ public:
   void on(need_space msg) {
     if (failed_ || !groups_.contains(msg.group))
       return;
-    needs_[msg.group].bytes = msg.bytes;
-    store_->raise_reserve(msg.bytes);
+    if (auto& x = needs_[msg.group];
+        std::exchange(x.bytes, msg.bytes) != msg.bytes)
+      x.is_met = false;
+    // Other groups go on writing meanwhile.
+    if (msg.bytes > 0)
+      store_->raise_reserve(msg.bytes + free_space_step);
     reclaim_space();
     report_free_space();
     reclaim_soon();
@@ -216,6 +220,7 @@ private:
   /// The last `need_space` of a group.
   struct need {
     size_t bytes = 0;
+    bool is_met = false;
     /// For this group, the disk counts as full.
     bool is_denied = false;
   };
@@ -478,17 +483,18 @@ private:
   }
 
   /// Tells a follower when its large entry fits, or when no more can be reserved for it.
+  /// Only changes are told, since the follower answers each report with its need.
   void answer_needs(size_t space) {
     for (auto& [group, x] : needs_) {
-      auto fits = space >= x.bytes;
-      auto was_denied = x.is_denied;
-      x.is_denied = !fits && (was_denied || space_is_all_);
-      if (x.is_denied && !was_denied)
+      auto before = x;
+      x.is_met = space >= x.bytes;
+      x.is_denied = !x.is_met && (x.is_denied || space_is_all_);
+      if (x.is_denied && !before.is_denied)
         say_.of_group(group).error(entry_does_not_fit);
-      if (fits || x.is_denied != was_denied)
+      if (x.is_met != before.is_met || x.is_denied != before.is_denied)
         post(self_, groups_.at(group).server, space_report(group, space));
     }
-    std::erase_if(needs_, [space](auto& x) { return space >= x.second.bytes; });
+    std::erase_if(needs_, [](auto& x) { return x.second.bytes == 0; });
   }
 
   disk_space space_report(group_id group, size_t space,

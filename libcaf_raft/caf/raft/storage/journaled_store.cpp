@@ -186,7 +186,8 @@ public:
   }
 
   void raise_reserve(size_t bytes) override {
-    lmdb_.raise_reserve(bytes);
+    // `free_space` leaves room for the writes in the journal.
+    lmdb_.raise_reserve(bytes + pending_bytes_);
   }
 
   /// Reads the newest entries from the pending writes, all others from LMDB. A write

@@ -124,7 +124,8 @@ public:
   virtual bool reclaim_space() = 0;
 
   /// Makes `reclaim_space` reserve enough for this many bytes of records, if the
-  /// settings ask for less. That holds until the store is closed.
+  /// settings ask for less. That holds until the store is closed, and within
+  /// `max_log_bytes`.
   virtual void raise_reserve(size_t) {
     // nop
   }
