@@ -86,7 +86,10 @@ private:
       of.to_->most = std::max(of.to_->most, ++of.to_->in_this_round);
       of.sys_.middleman().backend().post(
         [to = of.to_] { to->in_this_round = 0; });
-      for (int i = 0; i < 2000; ++i)
+      // Not a number of yields, each of which can take long on a busy machine.
+      using clock = std::chrono::steady_clock;
+      auto end = clock::now() + std::chrono::milliseconds(2);
+      while (clock::now() < end)
         std::this_thread::yield();
     }
 
@@ -462,6 +465,15 @@ TEST_CASE_FIXTURE(node_fixture,
   }
   CHECK(counts->most > 0);
   CHECK(counts->most <= 8);
+}
+
+TEST_CASE_FIXTURE(
+  node_fixture,
+  "a node does not take a failed restore for an empty directory") {
+  fs::create_directories(settings.data_dir + "/unfinished-cluster");
+  auto started = node::start(*sys, settings);
+  REQUIRE(!started);
+  CHECK(started.error().text.find("has not finished") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(node_fixture, "a node keeps its directory after a chdir") {
