@@ -5,7 +5,7 @@
 #include "caf/raft/testing/swarm_faults.hpp"
 #include "caf/raft/typed_machine.hpp"
 
-#include "../examples/lmdb_store/store.hpp"
+#include "../../examples/lmdb_store/store.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>

@@ -95,11 +95,11 @@ TEST_CASE_FIXTURE(fixture, "the reserve can be raised, but not lowered") {
     settings.journal_bytes = 0;
   }
   SUBCASE("with writes in the journal") {
-    settings.journal_bytes = 4 * MiB;
+    settings.journal_bytes = 16 * MiB;
   }
   auto store = open_store(settings);
   for (uint64_t i = 1; i <= 10; ++i)
-    put(*store, appending(make_entries(i, 1, 1, 10'000)));
+    put(*store, appending(make_entries(i, 1, 1, 100'000)));
   store->raise_reserve(10 * MiB);
   store->raise_reserve(MiB);
   reclaim_space(*store);
