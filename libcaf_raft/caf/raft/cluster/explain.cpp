@@ -98,7 +98,7 @@ ids unreachable(const status& x) {
   });
 }
 
-/// Whether the members that this one knows list it with a directory that it has lost.
+/// Whether the configuration still names the directory that this member has lost.
 bool awaits_readmission(const status& x) {
   auto* self = core::find_member(*x.members.value, x.id);
   return self != nullptr && self->incarnation && x.incarnation
