@@ -45,8 +45,13 @@ settings keeping(uint64_t entries) {
   return result;
 }
 
-raft_state long_log(size_t entries) {
+constexpr uint64_t record_bytes = 100;
+
+/// None of its entries is in memory.
+raft_state long_log(size_t entries, uint64_t bytes = record_bytes) {
   log_tail::contents xs;
+  for (uint64_t i = 1; i <= entries; ++i)
+    xs.sizes.add(index_t{i}, bytes);
   xs.base_configuration = conf_ptr(conf({1, 2, 3}));
   xs.term_starts = {at(1, 1)};
   xs.last_index = index_t{entries};
@@ -93,10 +98,9 @@ TEST_CASE(
 TEST_CASE("a leader keeps the entries after the previous snapshot for slow "
           "followers") {
   // A follower may still be receiving the previous snapshot.
-  auto self = long_log(100);
+  auto self = long_log(3'010'000);
   settings cfg;
   cfg.snapshot_entries = 10'000;
-  CHECK(most_entries_held(self, cfg) == 40'000);
   snapshot_available(self, snapshot(at(1'000'000, 1)));
   CHECK(most_entries_held(self, cfg) == 40'000);
   snapshot_available(self, snapshot(at(3'000'000, 1)));
@@ -107,10 +111,8 @@ TEST_CASE("a leader keeps the entries after the previous snapshot for slow "
   cfg.snapshot_entries = 10;
   CHECK(most_entries_held(self, cfg) == 4 * compaction_slice);
   // As many as take the space of the snapshot.
-  self.log.append({entry::make(index_t{101}, term_t{1}, entry_kind::noop, {})},
-                  self.log.next_write());
   auto large = std::make_shared<snapshot_head>(*self.snapshot);
-  large->size = 100'000 * self.log.usual_record_size();
+  large->size = 100'000 * record_bytes;
   snapshot_available(self, large);
   CHECK(most_entries_held(self, cfg) == 100'000);
 }
@@ -128,11 +130,9 @@ TEST_CASE("a checkpoint is never sent, nor a snapshot that the log has left") {
 }
 
 TEST_CASE("only checkpoints keep entries for a follower that is down") {
-  auto self = long_log(100);
-  self.log.append({entry::make(index_t{101}, term_t{1}, entry_kind::noop, {})},
-                  self.log.next_write());
+  auto self = long_log(101);
   settings cfg;
-  cfg.snapshot_bytes = 50 * self.log.usual_record_size();
+  cfg.snapshot_bytes = 50 * record_bytes;
   snapshot_available(self, snapshot(at(80, 1)));
   CHECK_FALSE(keeps_entries_for_absent(self, index_t{51}, cfg));
   snapshot_available(self, checkpoint(at(90, 1)));
@@ -158,15 +158,27 @@ TEST_CASE("compaction removes one slice per write, one write at a time") {
 
 TEST_CASE("by default, the kept entries take a quarter of snapshot_bytes") {
   auto self = long_log(100);
-  // The size of records is known from those in memory.
-  self.log.append({entry::make(index_t{101}, term_t{1}, entry_kind::noop, {})},
-                  self.log.next_write());
   snapshot_available(self, snapshot(at(90, 1)));
   settings cfg;
   CHECK_FALSE(next_compaction(self, index_t{100}, cfg));
-  cfg.snapshot_bytes = 80 * self.log.usual_record_size();
+  cfg.snapshot_bytes = 80 * record_bytes;
   next_compaction(self, index_t{100}, cfg);
   CHECK(self.log.base() == at(70, 1));
+}
+
+TEST_CASE("large entries count with their size, whatever follows them") {
+  constexpr uint64_t MiB = 1 << 20;
+  auto self = long_log(100, 10 * MiB);
+  self.log.append(entries_from(101, {1, 1, 1}), self.log.next_write());
+  self.log.stored(stored(1));
+  snapshot_available(self, checkpoint(at(102, 1)));
+  settings cfg;
+  cfg.snapshot_bytes = 101 * MiB;
+  CHECK(most_entries_held(self, cfg) == 22);
+  CHECK(keeps_entries_for_absent(self, index_t{90}, cfg));
+  CHECK_FALSE(keeps_entries_for_absent(self, index_t{89}, cfg));
+  next_compaction(self, index_t{103}, cfg);
+  CHECK(self.log.base() == at(98, 1));
 }
 
 TEST_CASE("an older snapshot than the newest one changes nothing") {

@@ -119,6 +119,17 @@ TEST_CASE_FIXTURE(fixture, "no space is reserved beyond max_log_bytes") {
   }
 }
 
+TEST_CASE_FIXTURE(fixture, "large entries do not lift max_log_bytes") {
+  settings.max_log_bytes = [] { return 32 * MiB; };
+  settings.reserve_bytes = 16 * MiB;
+  auto store = open_store(settings);
+  uint64_t count = 0;
+  for (reclaim_space(*store); store->free_space() > 2 * MiB && count < 32;
+       reclaim_space(*store))
+    put(*store, appending(make_entries(++count, 1, 1, 2 * MiB)));
+  CHECK(count < 16);
+}
+
 TEST_CASE_FIXTURE(
   fixture, "a restart keeps the reserve although max_log_bytes has shrunk") {
   settings.reserve_bytes = 8 * MiB;

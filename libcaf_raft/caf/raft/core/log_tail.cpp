@@ -50,6 +50,7 @@ log_tail::log_tail(contents xs) {
   configurations_ = {{xs.base_configuration_index, xs.base_configuration}};
   for (auto& x : xs.configurations)
     configurations_.push_back(std::move(x));
+  sizes_ = std::move(xs.sizes);
   recent_bytes_ = size_in_bytes(xs.recent);
   recent_.assign(xs.recent.begin(), xs.recent.end());
   max_recent_bytes_ = xs.max_recent_bytes;
@@ -112,6 +113,7 @@ void log_tail::append(std::span<const entry> xs, write_id with) {
       CAF_RAFT_ASSERT(x.configuration() != nullptr);
       configurations_.push_back({x.index(), x.configuration()});
     }
+    sizes_.add(x.index(), x.record().size());
     recent_.push_back(x);
     recent_bytes_ += x.record().size();
     last_index_ = x.index();
@@ -134,6 +136,7 @@ void log_tail::truncate(index_t from) {
     recent_bytes_ -= recent_.back().record().size();
     recent_.pop_back();
   }
+  sizes_.remove_from(from);
   last_index_ = from - 1;
 }
 
@@ -152,6 +155,7 @@ log_base log_tail::compact(index_t last) {
   auto conf = first_after(configurations_, last);
   if (conf != configurations_.begin())
     configurations_.erase(configurations_.begin(), std::prev(conf));
+  sizes_.remove_up_to(last);
   base_ = {*term, last};
   forget_old_entries();
   return {base_, configurations_.front().value, configurations_.front().index};
@@ -165,6 +169,7 @@ void log_tail::reset(const log_base& base, write_id with) {
   last_index_ = base.id.index;
   term_starts_.clear();
   configurations_.assign(1, {base.members_index, base.members});
+  sizes_ = {};
   recent_.clear();
   recent_bytes_ = 0;
   // Nothing is durable before the write is stored.

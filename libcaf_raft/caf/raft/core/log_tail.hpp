@@ -146,9 +146,9 @@ public:
     return unstored_.empty() ? last_index_ : unstored_.front().first - 1;
   }
 
-  /// Returns the average size of the records in memory; zero if there is none.
-  size_t usual_record_size() const {
-    return recent_.empty() ? 0 : recent_bytes_ / recent_.size();
+  /// Of all entries in the log, in memory or not.
+  const log_sizes& sizes() const {
+    return sizes_;
   }
 
   // -- the newest entries -----------------------------------------------------
@@ -185,6 +185,7 @@ private:
   /// Starts with the one as of the base, so it is never empty.
   std::vector<placed_configuration> configurations_{
     {index_t{}, std::make_shared<configuration>()}};
+  log_sizes sizes_;
   /// The end of the log: contiguous, up to `last_index_`.
   std::deque<entry> recent_;
   size_t recent_bytes_ = 0;

@@ -13,6 +13,16 @@ namespace {
 /// snapshots at most.
 constexpr uint64_t held_snapshots = 4;
 
+/// Or by the bytes of this many, which leaves room in a log that may take four times
+/// `snapshot_bytes`; but by `least_held_bytes` in any case.
+constexpr uint64_t held_snapshots_of_bytes = 2;
+constexpr uint64_t least_held_bytes = 4 << 20;
+
+/// Returns how many entries up to the snapshot have at most this many bytes.
+uint64_t covered_within(const raft_state& self, uint64_t bytes) {
+  return self.log.sizes().entries_within(bytes, self.snapshot->last.index);
+}
+
 /// Returns whether the log has all entries that the snapshot covers, as the
 /// leaders had them.
 bool covers(const raft_state& self, const entry_id& last) {
@@ -58,11 +68,16 @@ snapshot_head_ptr snapshot_to_send(const raft_state& self) {
 
 uint64_t most_entries_held(const raft_state& self, const settings& cfg) {
   auto usual = std::max(cfg.snapshot_entries, compaction_slice);
-  auto result = std::max(held_snapshots * usual, self.snapshot_distance);
+  auto result = held_snapshots * usual;
+  if (auto bytes = std::min(cfg.snapshot_bytes, UINT64_MAX / 2); bytes > 0) {
+    bytes = std::max(held_snapshots_of_bytes * bytes, least_held_bytes);
+    result = std::min(result, covered_within(self, bytes));
+  }
+  result = std::max(result, self.snapshot_distance);
   // Otherwise, over a slow link, a snapshot would be replaced by a newer one
   // before it has arrived, again and again.
-  if (auto size = self.log.usual_record_size(); size > 0 && self.whole_snapshot)
-    result = std::max(result, self.whole_snapshot->size / size);
+  if (self.whole_snapshot)
+    result = std::max(result, covered_within(self, self.whole_snapshot->size));
   return result;
 }
 
@@ -76,7 +91,8 @@ bool keeps_entries_for_absent(const raft_state& self, index_t match,
   if (snapshot_ratio(cfg) == 0 && cfg.snapshot_entries > 0
       && missed > cfg.snapshot_entries)
     return false;
-  return missed * self.log.usual_record_size() <= cfg.snapshot_bytes;
+  return self.log.sizes().bytes_between(match, self.log.last_index())
+         <= cfg.snapshot_bytes;
 }
 
 std::optional<log_write> next_compaction(raft_state& self, index_t needed,
@@ -85,9 +101,8 @@ std::optional<log_write> next_compaction(raft_state& self, index_t needed,
     return std::nullopt;
   auto covered = self.snapshot->last.index;
   auto usual = cfg.snapshot_entries / 10;
-  if (auto size = self.log.usual_record_size();
-      size > 0 && cfg.snapshot_bytes > 0)
-    usual = std::min(usual, cfg.snapshot_bytes / 4 / size);
+  if (cfg.snapshot_bytes > 0)
+    usual = std::min(usual, covered_within(self, cfg.snapshot_bytes / 4));
   auto kept = std::min(cfg.snapshot_keep_entries.value_or(usual),
                        covered.value);
   return compact_up_to(self, std::min(covered - kept, needed));

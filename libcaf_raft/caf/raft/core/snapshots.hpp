@@ -31,6 +31,7 @@ snapshot_head_ptr snapshot_to_send(const raft_state& self);
 /// Returns how many entries before the snapshot a leader keeps at most for
 /// followers that are slow but alive. A follower that is receiving the previous
 /// snapshot needs all entries after that one.
+/// @pre There is a snapshot.
 uint64_t most_entries_held(const raft_state& self, const settings& cfg);
 
 /// Returns whether a leader keeps the entries after `match` for a follower that is down.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/configuration.hpp"
+#include "caf/raft/data/log_sizes.hpp"
 #include "caf/raft/entry.hpp"
 #include "caf/raft/types.hpp"
 
@@ -66,6 +67,7 @@ struct log_contents {
   std::vector<placed_configuration> configurations;
   /// The newest entries, up to a limit in bytes.
   entries recent;
+  log_sizes sizes{};
 };
 
 } // namespace detail

@@ -113,6 +113,7 @@ lmdb_store::lmdb_store(const store_settings& settings)
   sync_directory(path);
   dir_.make_durable();
   data_ = file::open(path + "/data.mdb", O_RDWR);
+  size_at_start_ = data_.size();
   data_.flush();
   // The page cache may still show data that the kernel failed to write back.
   data_.drop_cache();
@@ -453,7 +454,10 @@ bool lmdb_store::reclaim_space() {
   env_.check_readers();
   auto most = settings_.max_log_bytes ? settings_.max_log_bytes() : UINT64_MAX;
   // The limit is only for growth. After a restart, the former reserve has to be taken again.
-  most = std::max<uint64_t>(most, data_.size());
+  most = std::max(most, size_at_start_);
+  // Even a commit that frees space needs pages.
+  most = std::max<uint64_t>(most,
+                            pages_.used() + least_overhead + for_groups());
   auto left = without(std::min(limit_, most), pages_.used() + reserved());
   return left == 0 || !reserve(std::min<uint64_t>(reserve_step, left))
          || reserved() >= wanted;

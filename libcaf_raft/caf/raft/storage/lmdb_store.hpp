@@ -193,6 +193,8 @@ private:
   /// The size beyond which nothing is reserved. The last tenth of the map is kept
   /// for transactions that free space.
   uint64_t limit_ = settings_.map_size / 10 * 9;
+  /// Of the file. Its later sizes tell nothing, since each write adds a hole.
+  uint64_t size_at_start_ = 0;
   // Members are destroyed in reverse order: LMDB must be closed before all
   // other descriptors of its files, and the directory must stay locked until
   // then.

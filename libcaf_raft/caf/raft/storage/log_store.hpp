@@ -35,6 +35,7 @@ struct recovered_log : detail::log_contents {
       term_starts.push_back(x.id());
     if (x.configuration())
       configurations.push_back({x.index(), x.configuration()});
+    sizes.add(x.index(), x.record().size());
   }
 };
 
