@@ -10,7 +10,7 @@ import {createInterface} from 'node:readline';
 import {after, before, test} from 'node:test';
 
 import {Browser} from './browser.js';
-import {freePort} from './real_cluster.js';
+import {freePort, rowOf} from './real_cluster.js';
 
 /** @import {ChildProcess} from 'node:child_process' */
 
@@ -54,9 +54,8 @@ after(async () => {
 test('the page shows three members and the log, and moves the leader', async () => {
   assert(browser);
   await browser.visit(consoles.get(1) ?? '');
-  // Only a member itself says how long its disk takes: so this page has asked it.
   for (const id of [1, 2, 3])
-    await browser.sees(RegExp(`Member ${id}\\s+\\w+\\s+✓ up( to date)?\\s+\\S+\\s+\\d\\S* m?s`));
+    await browser.sees(rowOf(id));
   await browser.sees(/Member \d leads/);
   const next = Number((await browser.text()).match(/Member (\d) leads/)?.[1]) % 3 + 1;
   await browser.choose(`Member ${next}`);

@@ -10,7 +10,7 @@ import {after, before, test} from 'node:test';
 import {promisify} from 'node:util';
 
 import {Browser} from './browser.js';
-import {freePort} from './real_cluster.js';
+import {carryOut, freePort} from './real_cluster.js';
 
 /** @import {ChildProcess} from 'node:child_process' */
 
@@ -29,7 +29,11 @@ before(async () => {
   for (const id of ['1', '2', '3']) {
     const node = spawn(`${programs}-node`, ['start', id, join(folder, id), ...addresses]);
     nodes.push(node);
-    assert.match(String(await once(node.stderr, 'data')), /^console: /);
+    let said = '';
+    await new Promise((resolve, reject) => {
+      node.on('close', () => reject(new Error(`node ${id} has ended:\n${said}`)));
+      node.stderr.on('data', chunk => /^console: /m.test(said += chunk) && resolve(null));
+    });
   }
   browser = await Browser.start();
 });
@@ -55,7 +59,7 @@ test('a client uses a queue, and the page shows its nodes and its problem', asyn
   assert.equal(await client('<b>', 'first', 'second'), 'length: 1\nlength: 2\n');
   assert.equal(await client('<b>'), 'first\n');
   await browser.sees('1 group on 3 nodes. No move is planned.');
-  await fetch(`http://127.0.0.1:${port + 100}/catalog/retire?node=3`, {method: 'POST'});
+  await carryOut(`http://127.0.0.1:${port + 100}/catalog/retire?node=3`, {method: 'POST'});
   await browser.sees('up, retiring');
   await browser.sees(/<b>\s+\S+ no place/);
   nodes[2].kill();

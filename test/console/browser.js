@@ -6,7 +6,7 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 
-/** @import {Writable} from 'node:stream' */
+/** @import {Readable, Writable} from 'node:stream' */
 
 /** The codes of keys that are no characters. @type {Record<string, number>} */
 const codes = {Tab: 9, Enter: 13, Escape: 27, Space: 32};
@@ -39,9 +39,8 @@ export class Browser {
   static async start() {
     const result = new Browser;
     result.#listen();
-    const {targetInfos} = await result.send('Target.getTargets');
-    const {targetId} = targetInfos.find(
-      (/** @type {{type: string}} */ x) => x.type === 'page');
+    // The browser answers before its own first page exists.
+    const {targetId} = await result.send('Target.createTarget', {url: 'about:blank'});
     result.#session = (await result.send(
       'Target.attachToTarget', {targetId, flatten: true})).sessionId;
     for (const part of ['Page', 'Runtime', 'Log'])
@@ -51,7 +50,7 @@ export class Browser {
 
   #listen() {
     let rest = '';
-    this.#process.stdio[4]?.on('data', chunk => {
+    /** @type {Readable} */ (this.#process.stdio[4]).setEncoding('utf8').on('data', chunk => {
       const messages = (rest + chunk).split('\0');
       rest = messages.pop() ?? '';
       messages.forEach(x => this.#on(JSON.parse(x)));
@@ -132,12 +131,18 @@ export class Browser {
     const end = Date.now() + 15_000;
     let text = '';
     while (Date.now() < end) {
-      text = await this.text();
-      if (typeof wanted === 'string' ? text.includes(wanted) : wanted.test(text))
-        return;
+      try {
+        text = await this.text();
+        if (typeof wanted === 'string' ? text.includes(wanted) : wanted.test(text))
+          return;
+      } catch (why) {
+        // Nothing can be read while one page replaces another.
+        text = String(why);
+      }
       await new Promise(resolve => setTimeout(resolve, 50));
     }
-    throw new Error(`the page does not show ${wanted}, but:\n${text}`);
+    const lines = text.replace(/\s+/g, ' ').match(/.{1,300}/g) ?? [];
+    throw new Error(`the page does not show ${wanted}, but:\n${lines.slice(0, 20).join('\n')}`);
   }
 
   /**

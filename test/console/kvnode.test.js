@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {after, before, test} from 'node:test';
 
 import {Browser} from './browser.js';
-import {RealCluster} from './real_cluster.js';
+import {RealCluster, carryOut, rowOf} from './real_cluster.js';
 
 const cluster = new RealCluster;
 /** @type {Browser | undefined} */
@@ -26,9 +26,8 @@ test('with a token, the page shows all members, writes a key and reads it', asyn
   await browser.reach('This member wants a token');
   await browser.type(cluster.token);
   await browser.choose('Use it');
-  // Only a member itself says how long its disk takes: so this page has asked it.
   for (const id of [1, 2, 3])
-    await browser.sees(RegExp(`Member ${id}\\s+\\w+\\s+✓ up( to date)?\\s+\\S+\\s+\\d\\S* m?s`));
+    await browser.sees(rowOf(id));
   await browser.visit(`${cluster.address(1)}#keys`);
   await browser.choose('New key');
   await browser.type('grüße/1');
@@ -42,7 +41,7 @@ test('with a token, the page shows all members, writes a key and reads it', asyn
   await browser.sees(/grüße\/\s+1 key\s+1\s+<b>hello<\/b>\s+12 bytes/);
   // The list follows a write of another client at another member.
   await browser.sees('follows changes');
-  await fetch(`${cluster.address(2)}kv/news`, {
+  await carryOut(`${cluster.address(2)}kv/news`, {
     method: 'PUT', body: 'from outside', headers: {Authorization: `Bearer ${cluster.token}`}});
   await browser.sees(/news\s+from outside/);
   assert.deepEqual(browser.errors, []);

@@ -108,3 +108,27 @@ export class RealCluster {
     rmSync(this.#folder, {recursive: true, force: true});
   }
 }
+
+/**
+ * The row of a member that has told the page how long its disk takes. On a busy machine,
+ * its state may be that it is slow.
+ * @param {number} id
+ */
+export const rowOf = id =>
+  RegExp(`^Member ${id}\\s+\\w+\\s+[✓!i] [^\\t\\n]+\\s+\\S+\\s+\\d\\S* m?s`, 'm');
+
+/**
+ * Sends a request that may be repeated, until the cluster has a leader that takes it.
+ * @param {string} url
+ * @param {RequestInit} request
+ */
+export async function carryOut(url, request) {
+  for (const end = Date.now() + 60_000; ;) {
+    const answer = await fetch(url, request);
+    const text = await answer.text();
+    if (answer.ok)
+      return;
+    if (![503, 504].includes(answer.status) || Date.now() > end)
+      throw new Error(`${url}: ${answer.status} ${text}`);
+  }
+}
