@@ -5,6 +5,7 @@
 
 #include "kvnode/text.hpp"
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -68,16 +69,29 @@ command_result list_members(options opts, const environment& env) {
                                    : members_table(body.at("members")));
 }
 
-/// Whether the member with this id or address is yet to become a voter.
-bool lacks_vote(const json& members, const std::string& which) {
-  auto waits = [](const json& x) {
-    return x.value("promote", false) && !x.value("voter", false);
-  };
-  for (const auto& x : members)
-    if (x.at("id").dump() == which || x.at("address") == which)
-      return waits(x);
-  // The cluster spells it in another way, so it may be any of them.
-  return std::any_of(members.begin(), members.end(), waits);
+/// Whether this id or address is that of the member.
+bool names(const std::string& which, const json& member) {
+  if (auto id = kvnode::parse_number(which))
+    return member.at("id") == *id;
+  auto given = parse_endpoint(which);
+  auto listed = parse_endpoint(member.at("address").get<std::string>());
+  return given && listed && given->port == listed->port
+         && boost::iequals(given->host, listed->host);
+}
+
+/// Says why the member with this id or address is no voter; empty if it is one.
+std::string why_no_voter(const json& members, const std::string& which) {
+  for (const auto& x : members) {
+    if (!names(which, x))
+      continue;
+    if (x.value("voter", false))
+      return {};
+    return x.value("promote", false)
+             ? "the member is not a voter yet. It becomes one when it runs and "
+               "has caught up"
+             : "another change has made the member a learner since";
+  }
+  return "another change has removed the member or changed its address since";
 }
 
 /// @param awaited The id or address of the member for `--wait`; else empty.
@@ -95,11 +109,10 @@ command_result change_members(const request& asked, const std::string& awaited,
                           members_table(body.at("members")),
                           body.at("losses_survived").get<uint64_t>(),
                           is_dry_run ? "; nothing was changed" : ""));
-  if (!is_dry_run && !awaited.empty()
-      && lacks_vote(body.at("members"), awaited))
-    return {outcome::unknown,
-            "the change is made, but the member is not a voter yet. It becomes "
-            "one when it runs and has caught up"};
+  if (is_dry_run || awaited.empty())
+    return changed.end;
+  if (auto why = why_no_voter(body.at("members"), awaited); !why.empty())
+    return {outcome::unknown, "the change is made, but " + why};
   return changed.end;
 }
 
@@ -133,7 +146,8 @@ action prepare_member_add(const arguments& args) {
     member["id"] = number_in(args, "--id");
   member["voter"] = !args.is_set("--learner");
   asked.body = member.dump();
-  auto awaited = args.is_set("--wait") ? args.text("HOST:PORT") : "";
+  auto waits = args.is_set("--wait") && !args.is_set("--learner");
+  auto awaited = waits ? args.text("HOST:PORT") : "";
   return {std::bind_front(&change_members, asked, awaited), asked.effect};
 }
 

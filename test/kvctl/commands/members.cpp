@@ -103,7 +103,8 @@ TEST_CASE("members are shown with their versions, as far as they are known") {
 TEST_CASE("waiting for a voter succeeds only if it has become one") {
   auto body = R"({"index":4,"losses_survived":0,"members":[
     {"id":1,"address":"h:1","voter":true},
-    {"id":2,"address":"h:2","voter":false,"promote":true}]})";
+    {"id":2,"address":"h:2","voter":false,"promote":true},
+    {"id":3,"address":"h:3","voter":false}]})";
   auto run = [&](const words& args) {
     return stage{{success(body)}}.run(args);
   };
@@ -112,4 +113,12 @@ TEST_CASE("waiting for a voter succeeds only if it has become one") {
   CHECK(run({"member", "promote", "2", "--wait"}).starts_with("unknown|"));
   CHECK(run({"member", "add", "http://h:2", "--wait"}).starts_with("unknown|"));
   CHECK(run({"member", "add", "h:2", "--wait"}).starts_with("unknown|"));
+  CHECK(run({"member", "add", "http://H:1", "--wait"}).starts_with("done|"));
+  // Somebody has demoted or removed it meanwhile.
+  for (std::string id : {"3", "4"}) {
+    CHECK(run({"member", "promote", id, "--wait"}).starts_with("unknown|"));
+    CHECK(run({"member", "add", "h:" + id, "--wait"}).starts_with("unknown|"));
+  }
+  CHECK(
+    run({"member", "add", "h:3", "--learner", "--wait"}).starts_with("done|"));
 }
