@@ -373,6 +373,12 @@ void serve_move_leader(rpc& call, pb::MoveLeaderRequest& x) {
              || result.code == raft::errc::invalid_argument)
       call.fail(
         {grpc_code::failed_precondition, "etcdserver: bad leader transferee"});
+    else if (result.code == raft::errc::outcome_unknown)
+      // Clients would repeat the call after `unavailable`.
+      call.fail({.code = grpc_code::unknown,
+                 .text = "etcdserver: request timed out, leader transfer took "
+                         "too long",
+                 .is_outcome_unknown = true});
     else
       call.fail(error_of(result.code, result.text));
   };

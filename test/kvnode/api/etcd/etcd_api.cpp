@@ -183,6 +183,19 @@ TEST_CASE_FIXTURE(api_fixture, "many small parts are refused early") {
   CHECK(post("kv/range", commas) == expanded("200 {@1}"));
 }
 
+TEST_CASE_FIXTURE(api_fixture, "clients do not repeat a slow MoveLeader") {
+  open("/etcdserverpb.Maintenance/MoveLeader");
+  pb::MoveLeaderRequest request;
+  request.set_targetid(1);
+  deliver(request);
+  // The member catches up first.
+  channel->answer_next();
+  channel->failure = raft::errc::outcome_unknown;
+  channel->settle();
+  CHECK(channel->end == grpc_code::unknown);
+  CHECK(channel->end_text.ends_with("leader transfer took too long"));
+}
+
 TEST_CASE_FIXTURE(api_fixture, "failures of the group have etcd's texts") {
   using raft::errc;
   for (auto [code, text] :
