@@ -494,8 +494,12 @@ void followers(const status& x, findings& to) {
     if (is_long(x, y.last_ack))
       to.add("member_silent", warning, "Member {} has not answered for {}.",
              y.id.value, text_of(y.last_ack))
-        .advise("Its process or machine is paused or overloaded, or the "
-                "network to it loses everything.")
+        .advise(y.match_index
+                  ? "Its process or machine is paused or overloaded, or the "
+                    "network to it loses everything."
+                  : "It is paused or overloaded, or the network to it loses "
+                    "everything. If it is new, its log may say that it was "
+                    "started with a wrong id or address.")
         .about({y.id});
     else if (y.match_index && behind >= many_entries && y.state != "snapshot")
       to.add("member_behind", info,
