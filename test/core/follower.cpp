@@ -241,6 +241,38 @@ TEST_CASE("a follower takes as many entries as fit on its disk") {
   CHECK(ask_again(self) == refused(3, at(3, 5)));
 }
 
+TEST_CASE("a log must grow only if no compaction will make room") {
+  constexpr size_t small = 8;
+  constexpr size_t large = 2 << 20;
+  struct row {
+    std::string_view name;
+    /// Of the second entry, which the log has.
+    uint64_t term;
+    size_t size;
+    uint64_t commit;
+    size_t size_of_next;
+    bool must_grow;
+  };
+  for (auto& x : std::initializer_list<row>{
+         {"an old entry waits for the leader's", 4, large, 1, small, true},
+         {"the old entry is committed", 4, large, 2, small, false},
+         {"the same, before a large one", 4, large, 2, large, false},
+         {"the leader can commit its own entry", 5, large, 1, large, false},
+         {"a large entry and an empty log", 5, small, 2, large, true},
+         {"other groups have the space", 5, small, 2, small, false}}) {
+    CAPTURE(x.name);
+    auto self = make_follower({1});
+    auto msg = from_leader(at(1, 1), {}, x.commit);
+    msg.entries = entries_from(2, {x.term}, x.size);
+    on_append(self, msg, t0, 2 * large);
+    CHECK_FALSE(log_must_grow(self));
+    msg.prev = at(2, x.term);
+    msg.entries = entries_from(3, {5}, x.size_of_next);
+    on_append(self, msg, t0, 0);
+    CHECK(log_must_grow(self) == x.must_grow);
+  }
+}
+
 TEST_CASE("the commit index moves at most to the last entry of the message") {
   auto self = make_follower({1, 1, 4, 4});
   // Entries 3 and 4 may not be the leader's.

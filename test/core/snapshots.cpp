@@ -178,7 +178,18 @@ TEST_CASE("large entries count with their size, whatever follows them") {
   CHECK(keeps_entries_for_absent(self, index_t{90}, cfg));
   CHECK_FALSE(keeps_entries_for_absent(self, index_t{89}, cfg));
   next_compaction(self, index_t{103}, cfg);
-  CHECK(self.log.base() == at(98, 1));
+  CHECK(self.log.base() == at(97, 1));
+}
+
+TEST_CASE("the newest entry is kept unless it exceeds snapshot_bytes") {
+  for (auto [most, base] : {std::pair{1'100'000U, 2U}, {900'000U, 3U}}) {
+    auto self = long_log(3, 1'000'000);
+    snapshot_available(self, snapshot(at(3, 1)));
+    settings cfg;
+    cfg.snapshot_bytes = most;
+    next_compaction(self, index_t{3}, cfg);
+    CHECK(self.log.base() == at(base, 1));
+  }
 }
 
 TEST_CASE("an older snapshot than the newest one changes nothing") {

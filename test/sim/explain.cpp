@@ -267,6 +267,16 @@ TEST_CASE("a follower makes room for a large entry, or says that it cannot") {
   sim.write(leader);
   auto before = sim.status_at(leader).last_index;
   SUBCASE("its disk has space") {
+    // So it need not exceed its limit.
+    sim.submit(leader, one, request_kind::command,
+               to_bytes("put b " + std::string(1 << 20, 'x')), 5s,
+               [](const outcome&) {});
+    sim.run_for(1s);
+    before = sim.status_at(leader).last_index;
+    write_large();
+  }
+  SUBCASE("its log has reached its limit, with nothing to compact") {
+    sim.disk(small).limit_reserve();
     write_large();
   }
   SUBCASE("its disk gets space later") {

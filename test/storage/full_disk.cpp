@@ -122,12 +122,44 @@ TEST_CASE_FIXTURE(fixture, "no space is reserved beyond max_log_bytes") {
 TEST_CASE_FIXTURE(fixture, "large entries do not lift max_log_bytes") {
   settings.max_log_bytes = [] { return 32 * MiB; };
   settings.reserve_bytes = 16 * MiB;
+  auto restarts = false;
+  SUBCASE("in one run") {
+  }
+  SUBCASE("with a restart after each") {
+    restarts = true;
+  }
   auto store = open_store(settings);
   uint64_t count = 0;
   for (reclaim_space(*store); store->free_space() > 2 * MiB && count < 32;
-       reclaim_space(*store))
+       reclaim_space(*store)) {
     put(*store, appending(make_entries(++count, 1, 1, 2 * MiB)));
+    if (restarts) {
+      store = nullptr;
+      store = open_store(settings);
+    }
+  }
   CHECK(count < 16);
+}
+
+TEST_CASE_FIXTURE(fixture, "the limit is raised only as far as it is asked") {
+  settings.max_log_bytes = [] { return 8 * MiB; };
+  settings.reserve_bytes = 32 * MiB;
+  SUBCASE("without a journal") {
+    settings.journal_bytes = 0;
+  }
+  SUBCASE("with writes in the journal") {
+    settings.journal_bytes = 16 * MiB;
+  }
+  auto store = open_store(settings);
+  for (uint64_t i = 1; i <= 10; ++i)
+    put(*store, appending(make_entries(i, 1, 1, 100'000)));
+  for (int i = 0; i < 3; ++i) {
+    store->raise_reserve(6 * MiB);
+    store->raise_limit(6 * MiB);
+    reclaim_space(*store);
+    CHECK(store->free_space() >= 6 * MiB);
+    CHECK(store->free_space() < 7 * MiB);
+  }
 }
 
 TEST_CASE_FIXTURE(
@@ -135,11 +167,6 @@ TEST_CASE_FIXTURE(
   settings.reserve_bytes = 8 * MiB;
   settings.journal_bytes = MiB;
   reclaim_space(*open_store(settings));
-  // Whether space that is only reserved looks like a hole depends on the page cache.
-  auto file = dir / "log/data.mdb";
-  auto size = std::filesystem::file_size(file);
-  std::filesystem::resize_file(file, MiB);
-  std::filesystem::resize_file(file, size);
   settings.max_log_bytes = [] { return uint64_t{1}; };
   auto store = open_store(settings);
   reclaim_space(*store);

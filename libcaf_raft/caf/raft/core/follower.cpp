@@ -47,6 +47,9 @@ append_result refuse_append(const follower& self, index_t rejected,
           false,         rejected,        hint};
 }
 
+/// Of one message, in bytes.
+constexpr size_t large_part = 1 << 20;
+
 /// Whether the message follows entries for which there was no free space. If it
 /// were refused, the leader would repeat them before there is any.
 bool follows_untaken(const follower& self, const append_entries& msg) {
@@ -70,7 +73,6 @@ size_t count_fitting(const entries& xs, size_t first, size_t free_bytes) {
 /// one message.
 follower::untaken_entries untaken_from(const append_entries& msg,
                                        size_t first) {
-  constexpr size_t large_part = 1 << 20;
   auto& xs = msg.entries;
   auto rest = size_in_bytes(
     {xs.begin() + static_cast<std::ptrdiff_t>(first), xs.end()});
@@ -240,6 +242,21 @@ std::optional<append_result> ask_again(follower& self) {
     return std::nullopt;
   auto prev = std::exchange(self.untaken, std::nullopt)->prev;
   return refuse_append(self, prev.index, prev);
+}
+
+bool log_must_grow(const follower& self) {
+  // Less than this makes no snapshot due, and frees too little to wait for.
+  constexpr uint64_t least_gain = 512 << 10;
+  if (!self.untaken)
+    return false;
+  auto& log = self.state.log;
+  auto base = log.base().index;
+  auto end = log.last().term == self.state.term ? log.last_index()
+                                                : self.state.commit_index;
+  // Small entries fit into an empty log, once other groups have compacted theirs.
+  if (end >= log.last_index() && self.untaken->bytes <= large_part)
+    return false;
+  return log.sizes().bytes_between(base, std::max(base, end)) < least_gain;
 }
 
 void follow_commit(follower& self, index_t commit) {

@@ -143,6 +143,11 @@ append_outcome on_append(follower& self, const append_entries& msg,
 /// The answer is a refusal whose hint is the entry before the message.
 std::optional<append_result> ask_again(follower& self);
 
+/// Whether there is no space for `untaken`, and compaction will not make any. Entries
+/// of earlier terms may be committed only after one of the leader's term (§3.6.2), so
+/// a log that is full of them would wait forever.
+bool log_must_grow(const follower& self);
+
 /// Records a message of the leader of our term, and postpones the election.
 void on_leader_message(follower& self, const member_identity& from,
                        tenure_id leader_tenure, time_point now);

@@ -187,6 +187,8 @@ struct need_space {
   group_id group;
   /// Zero if the entry is not needed any more.
   size_t bytes = 0;
+  /// No compaction will make room, so the log may grow beyond `max_log_bytes`.
+  bool must_grow = false;
 };
 
 using log_actor

@@ -183,6 +183,8 @@ public:
     // Other groups go on writing meanwhile.
     if (msg.bytes > 0)
       store_->raise_reserve(msg.bytes + free_space_step);
+    if (msg.must_grow)
+      store_->raise_limit(msg.bytes + free_space_step);
     reclaim_space();
     report_free_space();
     reclaim_soon();
@@ -489,7 +491,7 @@ private:
       auto before = x;
       x.is_met = space >= x.bytes;
       x.is_denied = !x.is_met && (x.is_denied || space_is_all_);
-      if (x.is_denied && !before.is_denied)
+      if (x.is_denied && !before.is_denied && space >= full_below)
         say_.of_group(group).error(entry_does_not_fit);
       if (x.is_met != before.is_met || x.is_denied != before.is_denied)
         post(self_, groups_.at(group).server, space_report(group, space));

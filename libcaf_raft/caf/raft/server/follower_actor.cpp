@@ -176,12 +176,14 @@ private:
 
   void ask_for_space() {
     auto bytes = follower_.untaken ? follower_.untaken->bytes : 0;
-    auto needs_space = bytes > fits_any_reserve;
+    auto must_grow = core::log_must_grow(follower_);
+    auto needs_space = bytes > fits_any_reserve || must_grow;
     // While writes are under way, the log reserves what they use by itself.
     if (needs_space && writes().waits(now()))
       return;
     if (std::exchange(needs_space_, needs_space) || needs_space)
-      post(self_, env_.disk, need_space{env_.group, needs_space ? bytes : 0});
+      post(self_, env_.disk,
+           need_space{env_.group, needs_space ? bytes : 0, must_grow});
   }
 
   void tell_leader(const std::optional<append_result>& answer) const {

@@ -100,6 +100,12 @@ uint64_t file::size() const {
   return static_cast<uint64_t>(info.st_size);
 }
 
+uint64_t file::allocated() const {
+  struct stat info;
+  check_call(fstat(descriptor(), &info), "cannot stat ", path_);
+  return static_cast<uint64_t>(std::min(info.st_size, info.st_blocks * 512));
+}
+
 size_t file::read_at(uint64_t offset, std::span<std::byte> to) const {
   if (!is_direct_)
     return read_plainly(offset, to);

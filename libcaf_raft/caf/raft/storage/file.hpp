@@ -32,6 +32,9 @@ public:
 
   uint64_t size() const;
 
+  /// How many of its bytes have blocks on the disk.
+  uint64_t allocated() const;
+
   /// Whether the file was removed, moved or replaced since it was opened.
   bool has_lost_its_name() const;
 

@@ -190,6 +190,10 @@ public:
     lmdb_.raise_reserve(bytes + pending_bytes_);
   }
 
+  void raise_limit(size_t bytes) override {
+    lmdb_.raise_limit(bytes + pending_bytes_);
+  }
+
   /// Reads the newest entries from the pending writes, all others from LMDB. A write
   /// is pending until LMDB has it, so an entry that is not found here is found there.
   result_of<entries> read(group_id group, index_t first, index_t last,

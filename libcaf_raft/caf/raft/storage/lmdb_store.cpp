@@ -46,6 +46,11 @@ constexpr uint64_t without(uint64_t space, uint64_t part) {
   return space - std::min(space, part);
 }
 
+/// Returns how much reserved space certainly takes so many bytes of records.
+constexpr size_t reserve_for(size_t bytes) {
+  return (bytes / usable_of_reserved + 1) * 32;
+}
+
 /// @param tables How many it has, besides the main table.
 lmdb::environment open_lmdb(const std::string& path, const store_settings& xs,
                             unsigned tables = 0) {
@@ -113,7 +118,8 @@ lmdb_store::lmdb_store(const store_settings& settings)
   sync_directory(path);
   dir_.make_durable();
   data_ = file::open(path + "/data.mdb", O_RDWR);
-  size_at_start_ = data_.size();
+  // The former reserve has to be taken again. The size would include a hole.
+  granted_size_ = data_.allocated();
   data_.flush();
   // The page cache may still show data that the kernel failed to write back.
   data_.drop_cache();
@@ -431,13 +437,16 @@ size_t lmdb_store::for_groups() const {
          + groups().size() * overhead_per_group;
 }
 
+size_t lmdb_store::overhead() const {
+  return least_overhead + for_groups();
+}
+
 size_t lmdb_store::slack_for(size_t entries) const {
   return has_shared_logs_ ? entries * slack_per_entry : 0;
 }
 
 size_t lmdb_store::free_space() const {
-  auto needed = table_bytes_ + least_overhead + for_groups();
-  auto freed = without(pages_.used(), needed);
+  auto freed = without(pages_.used(), table_bytes_ + overhead());
   return contiguous_space() + freed / 32 * usable_of_freed;
 }
 
@@ -453,20 +462,26 @@ bool lmdb_store::reclaim_space() {
   // free pages from being reused.
   env_.check_readers();
   auto most = settings_.max_log_bytes ? settings_.max_log_bytes() : UINT64_MAX;
-  // The limit is only for growth. After a restart, the former reserve has to be taken again.
-  most = std::max(most, size_at_start_);
+  most = std::max(most, granted_size_);
   // Even a commit that frees space needs pages.
-  most = std::max<uint64_t>(most,
-                            pages_.used() + least_overhead + for_groups());
+  most = std::max<uint64_t>(most, pages_.used() + overhead());
   auto left = without(std::min(limit_, most), pages_.used() + reserved());
   return left == 0 || !reserve(std::min<uint64_t>(reserve_step, left))
          || reserved() >= wanted;
 }
 
 void lmdb_store::raise_reserve(size_t bytes) {
-  auto needed = (bytes / usable_of_reserved + 1) * 32 + least_overhead;
+  auto needed = reserve_for(bytes) + least_overhead;
   if (settings_.reserve_bytes != 0)
     settings_.reserve_bytes = std::max(settings_.reserve_bytes, needed);
+}
+
+void lmdb_store::raise_limit(size_t bytes) {
+  if (auto missing = without(bytes, free_space()); missing > 0) {
+    auto end = pages_.used() + std::max(reserved(), overhead());
+    granted_size_ = std::max<uint64_t>(granted_size_,
+                                       end + reserve_for(missing));
+  }
 }
 
 size_t lmdb_store::reserved() const {

@@ -143,6 +143,8 @@ public:
 
   void raise_reserve(size_t bytes);
 
+  void raise_limit(size_t bytes);
+
   /// Whether a write has met a page that is not as it was written.
   bool has_met_damage() const {
     return pages_.has_seen_change();
@@ -180,6 +182,9 @@ private:
   /// How many bytes are set aside for copies of the pages of groups.
   size_t for_groups() const;
 
+  /// How much of the reserved space holds no records.
+  size_t overhead() const;
+
   /// How many bytes are reserved after the last page. Writing there needs no free
   /// blocks.
   size_t reserved() const;
@@ -193,8 +198,8 @@ private:
   /// The size beyond which nothing is reserved. The last tenth of the map is kept
   /// for transactions that free space.
   uint64_t limit_ = settings_.map_size / 10 * 9;
-  /// Of the file. Its later sizes tell nothing, since each write adds a hole.
-  uint64_t size_at_start_ = 0;
+  /// The file may have this size whatever `max_log_bytes` says.
+  uint64_t granted_size_ = 0;
   // Members are destroyed in reverse order: LMDB must be closed before all
   // other descriptors of its files, and the directory must stay locked until
   // then.

@@ -131,6 +131,12 @@ public:
     // nop
   }
 
+  /// Lets the file exceed `max_log_bytes` by as much as it takes to have this many
+  /// bytes free now. Call `raise_reserve` first.
+  virtual void raise_limit(size_t) {
+    // nop
+  }
+
   /// Reads entries from `first` on. Any thread may call this at any time.
   /// @param last      The end of the range, exclusive.
   /// @param max_bytes Limits the total size of the records. At least one entry

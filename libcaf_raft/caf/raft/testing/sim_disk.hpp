@@ -114,6 +114,11 @@ public:
   /// The log keeps space ready for this many bytes of records; at first 64 MiB.
   void set_reserve(size_t bytes);
 
+  /// The reserve cannot be raised any more, as if the log had reached `max_log_bytes`.
+  void limit_reserve() {
+    is_limited_ = true;
+  }
+
   bool is_full() const {
     return full_;
   }
@@ -273,6 +278,7 @@ private:
   uint64_t bytes_written_ = 0;
   size_t free_space_;
   size_t reserve_;
+  bool is_limited_ = false;
   bool full_ = false;
   bool failing_ = false;
   bool write_through_ = false;

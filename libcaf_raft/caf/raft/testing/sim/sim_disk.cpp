@@ -284,6 +284,11 @@ public:
   }
 
   void raise_reserve(size_t bytes) override {
+    if (mount_->disk != nullptr && !mount_->disk->is_limited_)
+      raise_limit(bytes);
+  }
+
+  void raise_limit(size_t bytes) override {
     raised_reserve_ = std::max(raised_reserve_, bytes);
   }
 
