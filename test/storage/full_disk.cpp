@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <fcntl.h>
 #include <sys/stat.h>
 
 using namespace caf::raft;
@@ -167,6 +168,11 @@ TEST_CASE_FIXTURE(
   settings.reserve_bytes = 8 * MiB;
   settings.journal_bytes = MiB;
   reclaim_space(*open_store(settings));
+  // Whether space that is only reserved looks like a hole depends on the page cache.
+  auto data = storage::file::open(dir / "log/data.mdb", O_RDWR);
+  REQUIRE(fallocate(data.descriptor(),
+                    FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, MiB, 64 << 10)
+          == 0);
   settings.max_log_bytes = [] { return uint64_t{1}; };
   auto store = open_store(settings);
   reclaim_space(*store);
