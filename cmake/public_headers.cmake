@@ -19,8 +19,9 @@ function(caf_raft_public_headers root result)
                offline/found_cluster offline/stopped_member offline/survivors
                data/loopback support/automatic_certificate
                support/certificate_authority support/control_groups support/countdown
-               support/pem support/plain_text support/repeated_task support/tcp_socket
-               support/tls_context support/tls_identity support/watched_files)
+               support/headroom support/pem support/plain_text support/repeated_task
+               support/tcp_socket support/tls_context support/tls_identity
+               support/watched_files)
     list(APPEND pending caf/raft/${name}.hpp)
   endforeach()
   # Those of the last release stay, also if no other one includes them.

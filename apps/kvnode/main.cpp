@@ -4,6 +4,7 @@
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/process/rebuild.hpp"
 #include "kvnode/process/signals.hpp"
+#include "kvnode/process/thread_limit.hpp"
 #include "kvnode/serve/serve.hpp"
 #include "kvnode/standard_streams.hpp"
 
@@ -67,8 +68,7 @@ options options_of(const argument_list& args, const environment& variables) {
                          variables);
 }
 
-int run(const argument_list& args) {
-  auto signals = block_signals();
+int run(const argument_list& args, const sigset_t& signals) {
   for (auto& x : commands)
     if (!args.empty() && args.front() == x.name) {
       // Unlike a member, a command ends at once at a signal.
@@ -79,11 +79,14 @@ int run(const argument_list& args) {
           "the command has done its work, but cannot write its output");
       return status;
     }
+  stop_timer timer{signals};
   environment variables = [](const char* name) { return std::getenv(name); };
   auto opts = options_of(args, variables);
   set_log_style({opts.format, opts.node.id});
+  if (!can_start_threads_of_member())
+    return complain(no_threads_text);
   prepare_rebuild(opts.node, args, piped_config_of(opts));
-  return serve_member(std::move(opts), variables, signals);
+  return serve_member(std::move(opts), variables, signals, timer);
 }
 
 } // namespace
@@ -94,9 +97,14 @@ int main(int argc, char** argv) {
   // another thread than the one that allocated it, so an arena for each thread
   // is of no use, and all but the first are slow to grow.
   mallopt(M_ARENA_MAX, 1);
+  auto signals = block_signals();
+  if (!can_start_first_threads()) {
+    std::fprintf(stderr, "kvnode: %s\n", no_threads_text);
+    return EXIT_FAILURE;
+  }
   auto status = EXIT_SUCCESS;
   try {
-    status = run(with_command_first({argv + 1, argv + argc}));
+    status = run(with_command_first({argv + 1, argv + argc}), signals);
   } catch (const text_wanted& wanted) {
     if (std::fputs(wanted.what(), stdout) < 0 || std::fflush(stdout) != 0)
       status = complain("cannot write the output");

@@ -65,6 +65,19 @@ TEST_CASE("the history of large values is bounded by its size") {
   });
 }
 
+TEST_CASE("the threads for values and for the stop exist from the start") {
+  cluster servers;
+  // Without a leader, it has nothing to write.
+  servers.start(1);
+  for (std::string name : {"write", "clean", "read", "stop"})
+    await("the thread to " + name, [&] {
+      return std::ranges::any_of(threads_of(servers.process(1).pid()),
+                                 [&](auto& x) {
+                                   return x.second.name == "kvnode." + name;
+                                 });
+    });
+}
+
 TEST_CASE("no file or socket would be inherited by another program") {
   cluster servers{{.members = 2, .secured = true}};
   servers.start_all();

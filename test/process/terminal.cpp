@@ -58,3 +58,19 @@ TEST_CASE("a member serves and exits while nobody reads its log") {
   REQUIRE(end);
   CHECK(end->code == 0);
 }
+
+TEST_CASE("a signal ends a member whose start hangs") {
+  cluster servers{{.members = 1}};
+  temporary_directory home;
+  auto kvnode = servers.command_of(1);
+  auto config = home.path() + "/config";
+  REQUIRE(mkfifo(config.c_str(), 0600) == 0);
+  kvnode.args.insert(kvnode.args.end(), {"--config", config});
+  process member{kvnode};
+  // This returns when the member reads from the pipe.
+  file_descriptor pipe{open(config.c_str(), O_WRONLY | O_CLOEXEC)};
+  member.send(SIGINT);
+  auto end = member.wait(seconds(60));
+  REQUIRE(end);
+  CHECK(end->code == 0);
+}

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <system_error>
 #include <utility>
 
 namespace kvnode::archive {
@@ -94,13 +95,19 @@ void archiver::keep_base() {
     return;
   // The base has to be after the last gap.
   raft::read_as::at_least mode{writer_.next() - 1};
-  base_ = std::async(
-    std::launch::async, [this, mode, path]() -> raft::result_of<raft::index_t> {
-      auto saved = save_backup(from_, mode, path->string(), is_cancelled_);
-      if (!saved)
-        return saved.error();
-      return raft::index_t{saved->index};
-    });
+  auto save = [this, mode, path]() -> raft::result_of<raft::index_t> {
+    auto saved = save_backup(from_, mode, path->string(), is_cancelled_);
+    if (!saved)
+      return saved.error();
+    return raft::index_t{saved->index};
+  };
+  try {
+    base_ = std::async(std::launch::async, save);
+  } catch (const std::system_error&) {
+    writer_.end_base(raft::failure{raft::errc::overloaded,
+                                   "no thread can be started"},
+                     wall_now());
+  }
 }
 
 std::vector<raft::metric> archiver::metrics() const {

@@ -74,7 +74,7 @@ public:
   ~backup_service();
 
   /// Begins a backup, which the caller has to `close`.
-  /// @returns Null if there are `max_streams` already.
+  /// @returns Null if there are `max_streams` already, or no thread can be started.
   std::shared_ptr<backup_stream> open(const raft::read_as::mode& mode);
 
   /// Cancels the backup in the directory, and begins no other.

@@ -231,9 +231,13 @@ raft::in_machine::restored_state open_restored(const raft::node_settings& cfg,
     store->move_beginning(first.index);
     return std::vector{first_state_of(store)};
   };
-  // The I/O thread must not wait for the disk.
+  // The I/O thread waits for the disk only if no other thread can be started.
   auto on_joined = [data_dir, note](raft::cluster_id cluster) {
-    std::thread{note_joined, data_dir, note, cluster}.detach();
+    try {
+      std::thread{note_joined, data_dir, note, cluster}.detach();
+    } catch (const std::system_error&) {
+      note_joined(data_dir, note, cluster);
+    }
   };
   return {.cluster = note.own,
           .first = source->groups.front().snapshot,

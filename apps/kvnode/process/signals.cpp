@@ -54,4 +54,13 @@ int await_end(const sigset_t& signals, bool on_terminal,
   }
 }
 
+bool is_end_pending(const sigset_t& signals, bool on_terminal) {
+  sigset_t pending;
+  sigpending(&pending);
+  if (!on_terminal)
+    sigdelset(&pending, SIGHUP);
+  sigandset(&pending, &pending, &signals);
+  return sigisemptyset(&pending) == 0;
+}
+
 } // namespace kvnode

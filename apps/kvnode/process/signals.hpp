@@ -20,4 +20,7 @@ bool has_terminal();
 int await_end(const sigset_t& signals, bool on_terminal,
               std::optional<std::chrono::milliseconds> limit = {});
 
+/// Returns whether `await_end` would find a signal, without taking it.
+bool is_end_pending(const sigset_t& signals, bool on_terminal);
+
 } // namespace kvnode

@@ -46,7 +46,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -56,30 +55,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Time for a clean shutdown. The process has to exit within ten seconds.
-constexpr auto stop_limit = 9500ms;
-/// The least that is left of it after a long `--shutdown-delay`.
+/// The least that is left of `stop_limit` after a long `--shutdown-delay`.
 constexpr auto least_stop_limit = 7s;
 constexpr auto node_stop_limit = 7s;
 constexpr auto http_stop_limit = 500ms;
 
-// -- the process --------------------------------------------------------------
-
-/// Exits when the time for a clean shutdown is over; acknowledged writes are on
-/// disk. Further signals change nothing: a terminal and a Procfile runner may
-/// both send one.
-void limit_stop(raft::timespan limit) {
-  std::thread watch{[limit] {
-    std::this_thread::sleep_for(limit);
-    complain(
-      "shutdown timed out; exiting now. Acknowledged writes are on disk");
-    flush_output();
-    std::_Exit(EXIT_SUCCESS);
-  }};
-  watch.detach();
+/// @param passed The time since the signal.
+raft::timespan time_for_stop(raft::timespan passed) {
+  return std::max<raft::timespan>(stop_limit - passed, least_stop_limit);
 }
-
-// -- the member ---------------------------------------------------------------
 
 /// Whether this machine's own name resolves to a loopback address, as Debian's
 /// installer sets it up: then other machines cannot connect.
@@ -97,11 +81,8 @@ void report_left_out(const options& opts, const client_files& files,
     lines.say({raft::log_level::error, {}, opts.tokens + ", " + x});
 }
 
-/// @param passed The time since the signal.
 void stop(raft::node& node, http_server& http, const std::vector<job>& jobs,
-          raft::timespan passed) {
-  auto limit = std::max<raft::timespan>(stop_limit - passed, least_stop_limit);
-  limit_stop(limit);
+          raft::timespan limit) {
   // Stop accepting requests. Those that have arrived must reach the group
   // before it stops, since it answers what it has.
   http.finish();
@@ -280,6 +261,7 @@ void announce_start(const std::string& news, const service_manager& manager,
 struct process_parts {
   options& opts;
   const sigset_t& signals;
+  stop_timer& timer;
   bool on_terminal;
   shutdown_delay::signal_waiter await_signal;
   log_output& lines;
@@ -316,24 +298,31 @@ int serve_clients(const process_parts& process, raft::node& node,
                                  node.address()),
                  process.manager, lines);
   log_origin_note(opts.node.data_dir, lines);
+  process.timer.end_of_start();
   auto signal = serve(process.manager, group, process.signals,
                       process.on_terminal);
+  // The other signals come from people, who do not want to wait. Further signals change
+  // nothing: a terminal and a Procfile runner may both send one.
+  auto delay = signal == SIGTERM ? opts.shutdown_delay : 0ms;
+  process.timer.exit_after(delay + time_for_stop(delay));
   process.delay.begin();
   forbid_restart();
   auto since = std::chrono::steady_clock::now();
   process.manager.notify("STOPPING=1");
   for (auto& x : jobs)
     x.wind_down();
-  // The other signals come from people, who do not want to wait.
-  if (signal == SIGTERM && opts.shutdown_delay > 0ms)
+  if (delay > 0ms)
     delay_shutdown(opts, group, http, lines, process.delay);
   auto has_files
     = await_removed_files(*member.content->folder(), [&](auto limit) {
+        process.timer.exit_after(limit + stop_limit);
         process.manager.notify(
           fmt::format("EXTEND_TIMEOUT_USEC={}",
                       std::chrono::microseconds{limit + 15s}.count()));
       });
-  stop(node, http, jobs, std::chrono::steady_clock::now() - since);
+  auto limit = time_for_stop(std::chrono::steady_clock::now() - since);
+  process.timer.exit_after(limit);
+  stop(node, http, jobs, limit);
   http_cfg.audit->write_counts();
   return has_files ? EXIT_SUCCESS
                    : complain("the next start will miss a file of values");
@@ -386,7 +375,7 @@ int run_member(const process_parts& process) {
 } // namespace
 
 int serve_member(options opts, const environment& variables,
-                 const sigset_t& signals) {
+                 const sigset_t& signals, stop_timer& timer) {
   refuse_directory_of_etcd(opts.node.data_dir);
   raft::init_global_meta_objects<caf::id_block::kvnode_jobs>();
   log_output lines{opts.level};
@@ -417,6 +406,7 @@ int serve_member(options opts, const environment& variables,
   }
   return run_member({.opts = opts,
                      .signals = signals,
+                     .timer = timer,
                      .on_terminal = on_terminal,
                      .await_signal = await_signal,
                      .lines = lines,

@@ -64,6 +64,19 @@ struct disk_threads::lanes {
     }
   }
 
+  void stop() {
+    {
+      std::lock_guard guard{mutex};
+      is_stopped = true;
+    }
+    for (auto& x : all) {
+      x.has_work.notify_all();
+      for (auto& thread : x.threads)
+        thread.join();
+      x.tasks.clear();
+    }
+  }
+
   std::mutex mutex;
   bool is_stopped = false;
   /// A reader asks the disk for all values of its task at once, so a few keep it busy.
@@ -72,20 +85,17 @@ struct disk_threads::lanes {
 };
 
 disk_threads::disk_threads() : lanes_(std::make_shared<lanes>()) {
-  // nop
+  try {
+    for (auto& x : lanes_->all)
+      lanes_->add_thread(x);
+  } catch (const std::system_error&) {
+    lanes_->stop();
+    throw;
+  }
 }
 
 disk_threads::~disk_threads() {
-  {
-    std::lock_guard guard{lanes_->mutex};
-    lanes_->is_stopped = true;
-  }
-  for (auto& x : lanes_->all) {
-    x.has_work.notify_all();
-    for (auto& thread : x.threads)
-      thread.join();
-    x.tasks.clear();
-  }
+  lanes_->stop();
 }
 
 task_runner disk_threads::runner() const {

@@ -15,7 +15,8 @@ enum class disk_lane : uint8_t { write, clean, read };
 /// Runs a task later. Without such a function, tasks run at once on the caller's thread.
 using task_runner = std::function<void(disk_lane, std::function<void()>)>;
 
-/// Starts threads when their lanes need them.
+/// Starts one thread for each lane at once, since there may be none to spare later, and
+/// further ones when they are needed.
 class disk_threads {
 public:
   disk_threads();

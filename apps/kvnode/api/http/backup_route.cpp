@@ -91,7 +91,8 @@ void backup_call::begin(const raft::read_as::mode& mode) {
   stream_ = facts_.backups->open(mode);
   if (!stream_)
     return fail({raft::errc::overloaded,
-                 "this member is sending too many other backups"});
+                 "this member is sending too many other backups, "
+                 "or cannot start a thread"});
   channel_.set_alarm(backup_pause);
 }
 
