@@ -321,6 +321,56 @@ TEST_CASE(
   CHECK(f.attempt_to(3)->me.newest_configuration == index_t{5});
 }
 
+TEST_CASE("the open connection of a replaced incarnation is closed") {
+  formed_node f;
+  auto group = f.add_group();
+  auto commit = [&](uint64_t index, uint64_t incarnation) {
+    auto conf = std::make_shared<configuration>(*initial_of_three());
+    conf->members[1].incarnation = member_of(2, incarnation).incarnation;
+    placed_configuration placed{index_t{index}, conf};
+    f.tell(f.node, configuration_known{group_id{1}, placed, placed});
+  };
+  auto greeting = f.hello_of(2, ours);
+  SUBCASE("it knew that it is listed") {
+  }
+  SUBCASE("it had just joined") {
+    greeting.newest_configuration.reset();
+  }
+  commit(4, 1);
+  auto old = f.knock(greeting);
+  auto other = f.knock(f.hello_of(3, ours));
+  CHECK(old.take<stop>().empty());
+  commit(5, 2);
+  CHECK(old.take<stop>().size() == 1);
+  CHECK(other.take<stop>().empty());
+}
+
+TEST_CASE("a connection to a replaced incarnation gives way to the new one") {
+  formed_node f;
+  auto group = f.add_group();
+  auto conf = std::make_shared<configuration>(*initial_of_three());
+  conf->members[1].incarnation = member_of(2, 2).incarnation;
+  placed_configuration placed{index_t{5}, conf};
+  f.tell(f.node, configuration_known{group_id{1}, placed, placed});
+  auto reach_former = [&] {
+    auto wire = f.attempt_to(2)->wire;
+    f.link(2, ours);
+    return wire;
+  };
+  SUBCASE("the new one says hello later") {
+    auto wire = reach_former();
+    CHECK(wire.take<stop>().empty());
+    f.knock(f.hello_of(2, ours, 2));
+    CHECK(wire.take<stop>().size() == 1);
+  }
+  SUBCASE("it has said hello before") {
+    f.knock(f.hello_of(2, ours, 2));
+    CHECK(reach_former().take<stop>().size() == 1);
+  }
+  // If only the former one can be reached, dialling again would never end.
+  CHECK(reach_former().take<stop>().empty());
+}
+
 TEST_CASE("a node that stops ends all its connections") {
   formed_node f;
   auto two = f.knock(f.hello_of(2, ours));

@@ -45,6 +45,7 @@ void node_state::on(const hello_received& msg) {
   if (peers_.meet(sender, me()))
     tell_peers();
   admit(msg);
+  close_replaced();
   env_.say.debug(
     fmt::format("member {} connected from {}", sender.id.value, msg.origin));
   if (is_ours(sender))
@@ -80,6 +81,31 @@ void node_state::admit(const hello_received& msg) {
   post(self_, msg.connection,
        admitted{routes, answer, ++last_inbound_number_,
                 peers_.traffic_of(sender.id)});
+}
+
+/// Ends the connections from and to directories that were replaced. Otherwise one that
+/// still runs could be taken for its own successor, or get the messages for it.
+void node_state::close_replaced() {
+  auto judge = judge_of_incarnations(known_);
+  if (!judge.value)
+    return;
+  for (auto& x : inbound_) {
+    if (!is_ours(x.sender))
+      continue;
+    if (!core::names(*judge.value, {x.sender.id, x.sender.incarnation})) {
+      // Its next hello is refused.
+      if (check_hello(me(), judge, x.sender))
+        post(self_, x.connection, stop{});
+      continue;
+    }
+    // Its hello may be from before it knew that it is listed.
+    x.sender.newest_configuration = judge.index;
+    if (peers_.reaches_another(x.sender)
+        && !std::exchange(x.was_sought, true)) {
+      peers_.dial_back(x.sender, me());
+      tell_peers();
+    }
+  }
 }
 
 /// Returns the nodes that have a connection to us.
@@ -151,6 +177,7 @@ void node_state::on(const peer_link_changed& msg) {
     report_unformed(msg.id);
     send_initial_configuration(msg.remote);
   }
+  close_replaced();
 }
 
 /// @param lost Whether there was a connection before.
@@ -204,7 +231,7 @@ void node_state::on(const raft::add_group& msg) {
     post(self_, msg.server,
          peer_changed{
            .id = id, .connected = true, .release = peers_.release_of(id)});
-  for (auto& [x, connection] : inbound_)
+  for (auto& [x, connection, was_sought] : inbound_)
     if (is_ours(x))
       post(self_, msg.server,
            member_seen{.member = {x.id, x.incarnation}, .address = x.address});
@@ -234,6 +261,7 @@ void node_state::on(const configuration_known& msg) {
     return;
   forget_members(msg.group);
   count_members(known_[msg.group] = {msg.newest, msg.committed}, 1);
+  close_replaced();
   keep_peers();
   peers_.set_hello(me());
 }

@@ -106,6 +106,7 @@ private:
   // -- connections and groups (node_actor.cpp) --------------------------------
 
   void admit(const hello_received& msg);
+  void close_replaced();
   std::set<server_id> inbound_ids() const;
   void refuse(const hello_received& msg, const refusal& error);
   void say_link(const peer_link_changed& msg, bool lost);
@@ -189,6 +190,8 @@ private:
   struct inbound {
     hello sender;
     incoming_connection_actor connection;
+    /// Whether its address was dialled again, which is done once: it may be wrong.
+    bool was_sought = false;
   };
 
   scheduled_actor* self_;

@@ -58,15 +58,27 @@ bool node_peers::keep(const address_book& members,
 }
 
 bool node_peers::meet(const hello& sender, const hello& me) {
+  auto i = peers_.find(sender.id);
+  if (i == peers_.end() || is_elsewhere(i->second, sender, me)) {
+    dial_back(sender, me);
+    return true;
+  }
+  post(self_, i->second.handle, peer_seen{});
+  i->second.dialled_back = true;
+  if (sender.cluster)
+    i->second.link.cluster = sender.cluster;
+  return false;
+}
+
+bool node_peers::reaches_another(const hello& sender) const {
+  auto i = peers_.find(sender.id);
+  return i != peers_.end() && i->second.link.connected && i->second.link.cluster
+         && i->second.link.remote.incarnation != sender.incarnation;
+}
+
+void node_peers::dial_back(const hello& sender, const hello& me) {
   address_list addresses{sender.address};
   if (auto i = peers_.find(sender.id); i != peers_.end()) {
-    if (!is_elsewhere(i->second, sender, me)) {
-      post(self_, i->second.handle, peer_seen{});
-      i->second.dialled_back = true;
-      if (sender.cluster)
-        i->second.link.cluster = sender.cluster;
-      return false;
-    }
     for (auto& x : i->second.addresses)
       if (x != sender.address && addresses.size() < max_addresses)
         addresses.push_back(x);
@@ -79,7 +91,6 @@ bool node_peers::meet(const hello& sender, const hello& me) {
     x.address = sender.address;
     x.trial = announcement::trial_t::begun;
   }
-  return true;
 }
 
 /// Whether our peer looks for the node at the wrong address: it does not know
