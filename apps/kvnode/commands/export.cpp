@@ -62,7 +62,7 @@ saved_state load_stopped_member(const std::string& path,
   is_damaged = is_damaged || !loaded || !lost.empty();
   result.store.leave_out(lost);
   result.findings = {fmt::format(
-    "{}, last written at {}: revision {}, {} keys.",
+    "{}, last used at {}: revision {}, {} keys.",
     member->cluster ? fmt::format("Member {} of cluster {}", member->id.value,
                                   to_string(member->cluster))
                     : "A member of an unknown cluster",

@@ -61,7 +61,7 @@ std::string describe_survivor(const examination& x, size_t position) {
   if (!member.cluster || member.groups.empty())
     return result + ", no data\n";
   auto& group = member.groups.front();
-  result += fmt::format(", up to revision {} of term {}, last written {}\n",
+  result += fmt::format(", up to revision {} of term {}, last used {}\n",
                         group.last.index.value, group.last.term.value,
                         time_of_last_write(member));
   for (auto& text : group.damage)
@@ -93,9 +93,10 @@ std::string describe_findings(const examination& x) {
                           members_in_words(found.lost));
   auto& best = *x.survivors[found.best];
   auto last = found.kept.last;
-  result += fmt::format(
-    "Member {} knows most: up to revision {}, last written {}.\n",
-    best.id.value, last.index.value, time_of_last_write(best));
+  result
+    += fmt::format("Member {} knows most: up to revision {}. Its directory was "
+                   "last used {}; that revision may be much older.\n",
+                   best.id.value, last.index.value, time_of_last_write(best));
   if (found.is_complete)
     return result
            + "No acknowledged write is missing, unless a directory is an old "
