@@ -181,8 +181,8 @@ TEST_CASE("large entries count with their size, whatever follows them") {
   CHECK(self.log.base() == at(97, 1));
 }
 
-TEST_CASE("the newest entry is kept unless it exceeds snapshot_bytes") {
-  for (auto [most, base] : {std::pair{1'100'000U, 2U}, {900'000U, 3U}}) {
+TEST_CASE("the newest entry is kept unless it exceeds half of snapshot_bytes") {
+  for (auto [most, base] : {std::pair{2'100'000U, 2U}, {1'900'000U, 3U}}) {
     auto self = long_log(3, 1'000'000);
     snapshot_available(self, snapshot(at(3, 1)));
     settings cfg;

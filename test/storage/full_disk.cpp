@@ -143,7 +143,7 @@ TEST_CASE_FIXTURE(fixture, "large entries do not lift max_log_bytes") {
 }
 
 TEST_CASE_FIXTURE(fixture, "the limit is raised only as far as it is asked") {
-  settings.max_log_bytes = [] { return 8 * MiB; };
+  settings.max_log_bytes = [] { return 12 * MiB; };
   settings.reserve_bytes = 32 * MiB;
   SUBCASE("without a journal") {
     settings.journal_bytes = 0;
@@ -161,6 +161,11 @@ TEST_CASE_FIXTURE(fixture, "the limit is raised only as far as it is asked") {
     CHECK(store->free_space() >= 6 * MiB);
     CHECK(store->free_space() < 7 * MiB);
   }
+  // This would take more than twice the limit, so nothing is added.
+  store->raise_reserve(12 * MiB);
+  store->raise_limit(12 * MiB);
+  reclaim_space(*store);
+  CHECK(store->free_space() < 7 * MiB);
 }
 
 TEST_CASE_FIXTURE(

@@ -90,7 +90,7 @@ struct node_settings {
   bool repair = false;
   /// If set, no space is reserved beyond this size of the log's file, which leaves
   /// the rest of the disk to snapshots. Only a follower that has nothing left to compact
-  /// takes more. Called often, on the thread of the log.
+  /// reserves more, up to twice as much. Called often, on the thread of the log.
   std::function<uint64_t()> max_log_bytes{};
   /// The largest size of a snapshot, in bytes of address space.
   size_t snapshot_map_bytes = size_t{64} << 30;

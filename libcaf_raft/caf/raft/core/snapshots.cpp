@@ -105,7 +105,7 @@ std::optional<log_write> next_compaction(raft_state& self, index_t needed,
     // Rounded up, so that a reader of the log still finds the newest large entry.
     usual
       = std::min({usual, covered_within(self, (cfg.snapshot_bytes - 1) / 4) + 1,
-                  covered_within(self, cfg.snapshot_bytes)});
+                  covered_within(self, cfg.snapshot_bytes / 2)});
   auto kept = std::min(cfg.snapshot_keep_entries.value_or(usual),
                        covered.value);
   return compact_up_to(self, std::min(covered - kept, needed));

@@ -477,11 +477,14 @@ void lmdb_store::raise_reserve(size_t bytes) {
 }
 
 void lmdb_store::raise_limit(size_t bytes) {
-  if (auto missing = without(bytes, free_space()); missing > 0) {
-    auto end = pages_.used() + std::max(reserved(), overhead());
-    granted_size_ = std::max<uint64_t>(granted_size_,
-                                       end + reserve_for(missing));
-  }
+  auto missing = without(bytes, free_space());
+  if (missing == 0 || !settings_.max_log_bytes)
+    return;
+  uint64_t size = pages_.used() + std::max(reserved(), overhead())
+                  + reserve_for(missing);
+  // All or nothing, since the file never shrinks.
+  if (size / 2 <= settings_.max_log_bytes())
+    granted_size_ = std::max(granted_size_, size);
 }
 
 size_t lmdb_store::reserved() const {

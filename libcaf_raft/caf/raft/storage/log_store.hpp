@@ -132,7 +132,7 @@ public:
   }
 
   /// Lets the file exceed `max_log_bytes` by as much as it takes to have this many
-  /// bytes free now. Call `raise_reserve` first.
+  /// bytes free now, unless that would more than double it. Call `raise_reserve` first.
   virtual void raise_limit(size_t) {
     // nop
   }
