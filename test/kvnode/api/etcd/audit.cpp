@@ -187,7 +187,8 @@ TEST_CASE_FIXTURE(audit_fixture,
   // The member catches up first.
   http->calls().on(asked.back().id, raft::outcome{});
   http->calls().on(asked.back().id, late);
-  check("unknown: etcdserver: request timed out");
+  check(
+    "unknown: etcdserver: request timed out, leader transfer took too long");
   call("Maintenance/MoveLeader", "ops", "\x08\x02");
   grpc->calls().on(asked.back().id, raft::outcome{});
   grpc->calls().on(asked.back().id, raft::outcome{});
