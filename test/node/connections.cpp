@@ -371,6 +371,20 @@ TEST_CASE("a connection to a replaced incarnation gives way to the new one") {
   CHECK(reach_former().take<stop>().empty());
 }
 
+TEST_CASE("an outdated configuration does not lead back to a replaced one") {
+  formed_node f;
+  auto group = f.add_group();
+  placed_configuration initial{index_t{}, initial_of_three()};
+  f.tell(f.node, configuration_known{group_id{1}, initial, initial});
+  auto newer = f.hello_of(2, ours, 2);
+  newer.newest_configuration = index_t{5};
+  f.knock(f.hello_of(2, ours));
+  f.knock(newer);
+  auto wire = f.attempt_to(2)->wire;
+  f.link(2, ours, 2);
+  CHECK(wire.take<stop>().empty());
+}
+
 TEST_CASE("a node that stops ends all its connections") {
   formed_node f;
   auto two = f.knock(f.hello_of(2, ours));

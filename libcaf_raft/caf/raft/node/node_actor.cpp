@@ -99,13 +99,27 @@ void node_state::close_replaced() {
       continue;
     }
     // Its hello may be from before it knew that it is listed.
-    x.sender.newest_configuration = judge.index;
-    if (peers_.reaches_another(x.sender)
+    x.sender.newest_configuration = std::max(
+      x.sender.newest_configuration.value_or(index_t{}), judge.index);
+    if (reaches_stranger(x.sender.id, judge)
         && !std::exchange(x.was_sought, true)) {
       peers_.dial_back(x.sender, me());
       tell_peers();
     }
   }
+}
+
+/// Whether our connection goes to a directory that is neither listed nor let in. One that
+/// is let in may be the successor of the listed one: our configuration can be outdated.
+bool node_state::reaches_stranger(server_id id,
+                                  const placed_configuration& judge) const {
+  auto other = peers_.remote(id);
+  if (!other || peers_.is_unformed(id) || core::names(*judge.value, *other))
+    return false;
+  return std::ranges::none_of(inbound_, [&](const inbound& x) {
+    return x.sender.id == id && x.sender.incarnation == other->incarnation
+           && !check_hello(me(), judge, x.sender);
+  });
 }
 
 /// Returns the nodes that have a connection to us.

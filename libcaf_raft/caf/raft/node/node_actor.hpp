@@ -107,6 +107,7 @@ private:
 
   void admit(const hello_received& msg);
   void close_replaced();
+  bool reaches_stranger(server_id id, const placed_configuration& judge) const;
   std::set<server_id> inbound_ids() const;
   void refuse(const hello_received& msg, const refusal& error);
   void say_link(const peer_link_changed& msg, bool lost);

@@ -70,12 +70,6 @@ bool node_peers::meet(const hello& sender, const hello& me) {
   return false;
 }
 
-bool node_peers::reaches_another(const hello& sender) const {
-  auto i = peers_.find(sender.id);
-  return i != peers_.end() && i->second.link.connected && i->second.link.cluster
-         && i->second.link.remote.incarnation != sender.incarnation;
-}
-
 void node_peers::dial_back(const hello& sender, const hello& me) {
   address_list addresses{sender.address};
   if (auto i = peers_.find(sender.id); i != peers_.end()) {

@@ -50,9 +50,6 @@ public:
   /// @returns Whether there is a new peer.
   bool meet(const hello& sender, const hello& me);
 
-  /// Whether our connection goes to another directory of a cluster that has the sender's id.
-  bool reaches_another(const hello& sender) const;
-
   /// Replaces the peer by one that tries the sender's address first.
   void dial_back(const hello& sender, const hello& me);
 
