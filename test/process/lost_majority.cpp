@@ -96,10 +96,12 @@ TEST_CASE("two of five members serve again by the printed commands, and the "
   auto refused = run_line(line + " --yes");
   CHECK(refused.status == 1);
   refused.says("member 5 at 127.0.0.1:");
+  refused.says("as lost, with --lost ID");
   servers.kill_all();
   refused = run_line(line + " --yes " + servers.data_dir(1));
   CHECK(refused.status == 1);
   refused.says("are a majority");
+  refused.says("loses nothing\n");
   auto start = steady::now();
   auto plan = run_line(line);
   plan.says("members 1, 3, 5");

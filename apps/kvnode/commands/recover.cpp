@@ -232,9 +232,10 @@ int recover_from(const recover_options& xs) {
   fmt::print("{}", describe_findings(from));
   std::fflush(stdout);
   auto& found = from.found.groups.front();
-  if (!from.found.refusal.empty())
-    return complain(fmt::format("recovery is refused: {}{}", from.found.refusal,
-                                found.can_live ? "" : ", with --lost ID"));
+  if (auto& why = from.found.refusal; !why.empty())
+    return complain(
+      fmt::format("recovery is refused: {}{}", why,
+                  why.ends_with("as lost") ? ", with --lost ID" : ""));
   if (!found.kept.last.index && !found.is_complete)
     return complain("recovery is refused: these members had not received any "
                     "data yet. Restore a backup");
