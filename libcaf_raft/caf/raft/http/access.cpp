@@ -91,10 +91,10 @@ permission check_client(std::string_view token, std::string_view certified_name,
   auto result = check_token(token, needed, list.get());
   result.owner = std::move(list);
   result.is_too_early = found.is_too_early && result.token == nullptr;
-  if (result.is_too_early)
-    result.refusal
-      = error_answer(503, "catching_up",
-                     "this member does not know the user or its session yet");
+  if (result.is_too_early) {
+    result.reason = "this member does not know the user or its session yet";
+    result.refusal = error_answer(503, "catching_up", result.reason);
+  }
   return result;
 }
 
