@@ -182,6 +182,11 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
     restore_all("--on-every-member");
     CHECK(x.run("kvnode --port 0 --data-dir " + servers.data_dir(1))
             .says("was restored for a list of 3, but --cluster has 1"));
+    auto is_no_survivor = [&](size_t id) {
+      return x.run("kvnode recover " + servers.data_dir(id))
+        .says("none of the writes since");
+    };
+    CHECK(is_no_survivor(3));
     servers.start(3);
     await("the reason for waiting", [&] {
       return servers.client(3).get("/status").body.find("to come up")
@@ -189,12 +194,14 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
     });
     servers.kill_all();
     CHECK(x.run("kvnode export " + servers.data_dir(3)).says("saved"));
+    CHECK(is_no_survivor(3));
     servers.start(3);
     servers.start(2);
     await("a write", [&] {
       return servers.client(3).put("/kv/early", "x").status == 204;
     });
     ++keys;
+    CHECK_FALSE(is_no_survivor(3));
     servers.start(1);
   }
   SUBCASE("all start together") {

@@ -223,6 +223,12 @@ bool operator_agrees() {
 }
 
 int recover_from(const recover_options& xs) {
+  // The log of a restore names its member as the only voter, which looks like a majority.
+  if (std::ranges::all_of(xs.directories, awaits_restored_majority))
+    return complain("recovery is refused: these directories have only the data "
+                    "of a restore, and none of the writes since. Use those of "
+                    "members that have served. If none is left, restore the "
+                    "backup again");
   auto from = examine_with_folders(xs.directories, xs.lost).value();
   auto& first = xs.directories.front();
   if (auto home = home_of(first); !equivalent(home, first))

@@ -310,6 +310,19 @@ std::string folder_with_data(const std::string& data_dir) {
   return is_empty ? state_folder_in(data_dir) : data_dir;
 }
 
+bool awaits_restored_majority(const std::string& data_dir) {
+  try {
+    auto note = load_note(data_dir);
+    if (!note || !note->needs_majority)
+      return false;
+    auto data = folder_with_data(data_dir);
+    return note->stage == waits ? member_has(mark_in(data))
+                                : note->stage == offers && data != data_dir;
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
 void offer_restored_state(raft::node_settings& cfg) {
   auto note = settle_note(cfg.data_dir);
   if (!note)

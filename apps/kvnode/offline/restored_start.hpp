@@ -45,6 +45,10 @@ std::optional<std::string> folder_of_restored(const std::string& data_dir);
 /// moved its restored data aside and still waits for a cluster. Changes nothing.
 std::string folder_with_data(const std::string& data_dir);
 
+/// Whether the directory has only the data of a restore, and needs other members to form a
+/// cluster. These may have done so without it. False if its note cannot be read.
+bool awaits_restored_majority(const std::string& data_dir);
+
 /// Lets a node offer the restored state in its directory, if there is one. Its folder is
 /// removed when the member has joined a cluster.
 void offer_restored_state(raft::node_settings& cfg);
