@@ -321,6 +321,22 @@ TEST_CASE(
   CHECK(f.attempt_to(3)->me.newest_configuration == index_t{5});
 }
 
+TEST_CASE("the first hello has the index that the directory has noted") {
+  auto env = node_fixture::formed_one(1);
+  env.incarnation = member_of(1, 2).incarnation;
+  auto conf = std::make_shared<configuration>(*initial_of_three());
+  std::optional<index_t> expected;
+  SUBCASE("it had only just been admitted") {
+  }
+  SUBCASE("it is listed") {
+    conf->members[0].incarnation = env.incarnation;
+    expected = index_t{5};
+  }
+  env.noted[group_id{1}].newest = {index_t{5}, conf};
+  node_fixture f{env};
+  CHECK(f.attempt_to(2)->me.newest_configuration == expected);
+}
+
 TEST_CASE("the open connection of a replaced incarnation is closed") {
   formed_node f;
   auto group = f.add_group();

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <csignal>
+#include <filesystem>
 #include <fstream>
 
 using namespace harness;
@@ -438,4 +439,30 @@ TEST_CASE("members change while others fail, and no write is lost") {
     changes.lose_directory();
   }
   check_all(servers, clients);
+}
+
+TEST_CASE("a replaced directory is refused, even if it was no founder") {
+  cluster servers{{.args = quick_timing()}};
+  servers.start_all();
+  write_until_done(servers, "a", "1");
+  auto replace = [&] {
+    servers.wipe(3);
+    servers.start(3);
+    await("its vote",
+          [&] { return servers.client(3).get("/health").status == 200; });
+    write_until_done(servers, "a", "2");
+    servers.await_equal();
+    servers.kill(3);
+  };
+  servers.kill(3);
+  replace();
+  temporary_directory aside;
+  constexpr auto all = std::filesystem::copy_options::recursive;
+  std::filesystem::copy(servers.data_dir(3), aside.path(), all);
+  replace();
+  servers.wipe(3);
+  std::filesystem::copy(aside.path(), servers.data_dir(3), all);
+  servers.start(3);
+  servers.await_in_log(3, "or an old copy was restored");
+  CHECK(servers.client(3).get("/health").status == 503);
 }

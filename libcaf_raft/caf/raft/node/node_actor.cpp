@@ -93,7 +93,7 @@ void node_state::close_replaced() {
     if (!is_ours(x.sender))
       continue;
     if (!core::names(*judge.value, {x.sender.id, x.sender.incarnation})) {
-      // Its next hello is refused.
+      // Its next hello is refused, provided that it has stored that it was listed.
       if (check_hello(me(), judge, x.sender))
         post(self_, x.connection, stop{});
       continue;
@@ -273,6 +273,7 @@ void node_state::on(const drop_group& msg) {
 void node_state::on(const configuration_known& msg) {
   if (!routes_->servers.contains(msg.group) || !msg.newest.value)
     return;
+  env_.noted.clear();
   forget_members(msg.group);
   count_members(known_[msg.group] = {msg.newest, msg.committed}, 1);
   close_replaced();
@@ -389,7 +390,8 @@ void node_state::tell_relay() {
 hello node_state::me() const {
   std::optional<index_t> stored;
   if (is_formed())
-    stored = newest_stored(self_id(), *env_.initial, known_);
+    stored = newest_stored(self_id(), *env_.initial,
+                           known_.empty() ? env_.noted : known_);
   return {wire::protocol_version, env_.cluster, env_.id, env_.incarnation,
           env_.address,           server_id{},  stored};
 }

@@ -71,6 +71,9 @@ struct node_setup {
   /// All addresses that a joining member was given, except its own.
   std::set<std::string> joins_with{};
   std::map<std::string, std::string> option_names{};
+  /// What the directory has noted of its only group. It stands in for `known_` in the hellos
+  /// until a log has been read: a replaced directory is recognized only by its hello.
+  members_by_group noted{};
 };
 
 /// One per node: keeps its identity and its peers, decides which connections to

@@ -9,6 +9,7 @@
 #include "caf/raft/offline/stored_codec.hpp"
 #include "caf/raft/storage/directory.hpp"
 #include "caf/raft/storage/journaled_store.hpp"
+#include "caf/raft/storage/member_note.hpp"
 #include "caf/raft/storage/snapshot_files.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 #include "caf/raft/support/headroom.hpp"
@@ -193,6 +194,16 @@ result_of<done> bar_older_release(const node_settings& cfg,
   return done{};
 }
 
+/// Returns the newest configuration that a directory with one group has noted, if any.
+members_by_group noted_members(const std::string& data_dir,
+                               const storage::log_store& log) {
+  auto groups = log.groups();
+  auto note = storage::read_member_note(data_dir, stored_codec);
+  if (groups.size() != 1 || !note || !note->groups.contains(groups.front()))
+    return {};
+  return {{groups.front(), {note->groups.at(groups.front()), {}}}};
+}
+
 } // namespace
 
 result_of<std::unique_ptr<node>> node::start(actor_system& sys,
@@ -287,6 +298,7 @@ node::impl::run(std::shared_ptr<storage::log_store> store,
           .tls = tls,
           .on_closed = [left = closed] { left->report(); }});
   runtime.node.net = net;
+  runtime.node.noted = noted_members(cfg.data_dir, *store);
   runtime.node.on_foreign = [to = foreign](const hello& x) { to->add(x); };
   parts.emplace(sys, watch_closing(std::move(store)), std::move(snapshots),
                 std::move(runtime));

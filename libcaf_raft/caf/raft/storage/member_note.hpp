@@ -13,7 +13,7 @@ inline constexpr std::string_view member_note_name = "members";
 
 /// Says whose a directory is, and who the other members are. The log says that, too. But
 /// a damaged log may hide that its cluster has grown, and then passes for the only copy.
-/// Only the examination of a damaged directory uses the note.
+/// The examination of a damaged directory uses the note, and so do a node's first hellos.
 struct member_note {
   /// The whole note is written for each change. So it has only the groups 1 to 8 and the
   /// catalog, which knows the members of its own groups.
