@@ -199,7 +199,8 @@ members_by_group noted_members(const std::string& data_dir,
                                const storage::log_store& log) {
   auto groups = log.groups();
   auto note = storage::read_member_note(data_dir, stored_codec);
-  if (groups.size() != 1 || !note || !note->groups.contains(groups.front()))
+  if (groups.size() != 1 || !note || !note->groups.contains(groups.front())
+      || note->owner.incarnation != log.owner().incarnation)
     return {};
   return {{groups.front(), {note->groups.at(groups.front()), {}}}};
 }
