@@ -464,5 +464,6 @@ TEST_CASE("a replaced directory is refused, even if it was no founder") {
   std::filesystem::copy(aside.path(), servers.data_dir(3), all);
   servers.start(3);
   servers.await_in_log(3, "or an old copy was restored");
+  await("its port for clients", [&] { return servers.status(3).has_value(); });
   CHECK(servers.client(3).get("/health").status == 503);
 }
