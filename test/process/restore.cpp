@@ -177,16 +177,16 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
         servers.give_arguments(id, {"--join", "--cluster-id", found[1]});
     }
   };
+  auto is_no_survivor = [&](const std::string& directories) {
+    return x.run("kvnode recover " + directories)
+      .says("none of the writes since");
+  };
   size_t keys = 1;
   SUBCASE("a majority begins") {
     restore_all("--on-every-member");
     CHECK(x.run("kvnode --port 0 --data-dir " + servers.data_dir(1))
             .says("was restored for a list of 3, but --cluster has 1"));
-    auto is_no_survivor = [&](size_t id) {
-      return x.run("kvnode recover " + servers.data_dir(id))
-        .says("none of the writes since");
-    };
-    CHECK(is_no_survivor(3));
+    CHECK(is_no_survivor(servers.data_dir(3)));
     servers.start(3);
     await("the reason for waiting", [&] {
       return servers.client(3).get("/status").body.find("to come up")
@@ -194,18 +194,19 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
     });
     servers.kill_all();
     CHECK(x.run("kvnode export " + servers.data_dir(3)).says("saved"));
-    CHECK(is_no_survivor(3));
+    CHECK(is_no_survivor(servers.data_dir(3) + " " + servers.data_dir(3)
+                         + "/restored-state"));
     servers.start(3);
     servers.start(2);
     await("a write", [&] {
       return servers.client(3).put("/kv/early", "x").status == 204;
     });
     ++keys;
-    CHECK_FALSE(is_no_survivor(3));
     servers.start(1);
   }
   SUBCASE("all start together") {
     restore_all("");
+    CHECK(is_no_survivor(servers.data_dir(3)));
     servers.start_all();
   }
   SUBCASE("the last one has served alone") {
@@ -240,6 +241,8 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
   servers.start_all();
   write_until_done(servers, "later", "too");
   CHECK(servers.await_equal().size() == keys + 1);
+  servers.kill_all();
+  CHECK(x.run("kvnode recover " + servers.data_dir(3)).says("knows most"));
 }
 
 TEST_CASE("the manual's script puts any keys back into a running cluster") {

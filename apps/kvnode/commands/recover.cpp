@@ -223,21 +223,23 @@ bool operator_agrees() {
 }
 
 int recover_from(const recover_options& xs) {
-  // The log of a restore names its member as the only voter, which looks like a majority.
-  if (std::ranges::all_of(xs.directories, awaits_restored_majority))
-    return complain("recovery is refused: these directories have only the data "
-                    "of a restore, and none of the writes since. Use those of "
-                    "members that have served. If none is left, restore the "
-                    "backup again");
   auto from = examine_with_folders(xs.directories, xs.lost).value();
   auto& first = xs.directories.front();
   if (auto home = home_of(first); !equivalent(home, first))
     return complain(fmt::format(
       "the new cluster cannot begin in {}. Name the data directory {} first",
       first, home.string()));
+  auto& found = from.found.groups.front();
+  // The log of a restore names its member as the only voter, which looks like a majority.
+  if (auto& best = from.directories[found.best]; is_unused_restore(best))
+    return complain(fmt::format(
+      "recovery is refused: {} has only the data of a restore, and none of the "
+      "writes since. If no cluster has run since, start the members. Otherwise "
+      "use the directories of members that have served. If none is left, "
+      "restore a backup",
+      best));
   fmt::print("{}", describe_findings(from));
   std::fflush(stdout);
-  auto& found = from.found.groups.front();
   if (auto& why = from.found.refusal; !why.empty())
     return complain(
       fmt::format("recovery is refused: {}{}", why,

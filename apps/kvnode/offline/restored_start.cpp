@@ -310,17 +310,11 @@ std::string folder_with_data(const std::string& data_dir) {
   return is_empty ? state_folder_in(data_dir) : data_dir;
 }
 
-bool awaits_restored_majority(const std::string& data_dir) {
-  try {
-    auto note = load_note(data_dir);
-    if (!note || !note->needs_majority)
-      return false;
-    auto data = folder_with_data(data_dir);
-    return note->stage == waits ? member_has(mark_in(data))
-                                : note->stage == offers && data != data_dir;
-  } catch (const std::runtime_error&) {
-    return false;
-  }
+bool is_unused_restore(const std::string& directory) {
+  std::string stage;
+  std::ifstream{note_in(directory)} >> stage;
+  // 0.3.0 leaves the mark in place when it serves.
+  return stage != began && member_has(mark_in(directory));
 }
 
 void offer_restored_state(raft::node_settings& cfg) {

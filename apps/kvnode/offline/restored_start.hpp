@@ -45,9 +45,9 @@ std::optional<std::string> folder_of_restored(const std::string& data_dir);
 /// moved its restored data aside and still waits for a cluster. Changes nothing.
 std::string folder_with_data(const std::string& data_dir);
 
-/// Whether the directory has only the data of a restore, and needs other members to form a
-/// cluster. These may have done so without it. False if its note cannot be read.
-bool awaits_restored_majority(const std::string& data_dir);
+/// Whether the log in a directory or folder is still as a restore has written it. Other
+/// members may have formed a cluster without it.
+bool is_unused_restore(const std::string& directory);
 
 /// Lets a node offer the restored state in its directory, if there is one. Its folder is
 /// removed when the member has joined a cluster.
