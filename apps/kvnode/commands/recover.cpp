@@ -231,13 +231,14 @@ int recover_from(const recover_options& xs) {
       first, home.string()));
   auto& found = from.found.groups.front();
   // The log of a restore names its member as the only voter, which looks like a majority.
-  if (auto& best = from.directories[found.best]; is_unused_restore(best))
+  // A majority is refused anyway, so a wrong guess bars no recovery.
+  if (auto unused = std::ranges::find_if(from.directories, is_unused_restore);
+      found.can_live && unused != from.directories.end())
     return complain(fmt::format(
       "recovery is refused: {} has only the data of a restore, and none of the "
-      "writes since. If no cluster has run since, start the members. Otherwise "
-      "use the directories of members that have served. If none is left, "
-      "restore a backup",
-      best));
+      "writes since. If no cluster has run since, start all members. Otherwise "
+      "leave it out. If no other directory is left, restore a backup",
+      *unused));
   fmt::print("{}", describe_findings(from));
   std::fflush(stdout);
   if (auto& why = from.found.refusal; !why.empty())

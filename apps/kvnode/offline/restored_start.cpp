@@ -313,8 +313,8 @@ std::string folder_with_data(const std::string& data_dir) {
 bool is_unused_restore(const std::string& directory) {
   std::string stage;
   std::ifstream{note_in(directory)} >> stage;
-  // 0.3.0 leaves the mark in place when it serves.
-  return stage != began && member_has(mark_in(directory));
+  // 0.3.0 writes no mark, and leaves ours in place when it serves.
+  return stage == waits || (stage != began && member_has(mark_in(directory)));
 }
 
 void offer_restored_state(raft::node_settings& cfg) {
