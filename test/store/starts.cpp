@@ -206,7 +206,13 @@ private:
       return sim.disk(id).cluster() == cluster
              && sim.disk(id).durable_index(store_group) >= index;
     });
-    CHECK(2 * static_cast<size_t>(copies) > meant_.members);
+    // Those who have missed the founding are learners while they are admitted.
+    auto founders
+      = std::ranges::count_if(sim.disk(at).initial()->members, [](auto& x) {
+          return x.incarnation != raft::absent_incarnation;
+        });
+    CHECK(2 * static_cast<size_t>(founders) > meant_.members);
+    CHECK(2 * copies > founders);
   }
 
   intent meant_;
