@@ -12,13 +12,15 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A sender with endless data, on a link with a queue of any length.
+/// A sender, on a link with a queue of any length.
 struct busy_link {
   /// Bytes per second.
   int64_t rate = 0;
   timespan way{};
   /// Each report takes up to this much longer.
   timespan jitter{};
+  /// The bytes that the sender has left. By default, they never end.
+  size_t waiting = SIZE_MAX;
 
   struct result {
     /// The share of the rate that was used.
@@ -51,7 +53,9 @@ struct busy_link {
         timespan late{static_cast<int64_t>(rng() % (jitter.count() + 1))};
         reports.emplace_back(free_at + 2 * way + late, window.mark(now));
       }
-      size = window.take(1 << 20, now);
+      size = waiting > 0 ? window.take(std::min<size_t>(waiting, 1 << 20), now)
+                         : 0;
+      waiting -= size;
       free_at += timespan{1s} * static_cast<int64_t>(size) / rate;
     }
   }
@@ -133,6 +137,20 @@ TEST_CASE("a window fills the link and keeps its queue short") {
     auto got = link.run_for(20s);
     CHECK(got.used > 0.9);
     CHECK(got.wait / 1ms <= x.longest_wait / 1ms);
+  }
+}
+
+TEST_CASE("single frames do not make a window too large for its link") {
+  for (int64_t rate : {100'000, 400'000, 2'000'000}) {
+    CAPTURE(rate);
+    busy_link link{rate, 2ms, 10ms};
+    for (int i = 0; i < 2000; ++i) {
+      // Each frame takes up to 80 ms, and has passed before the next one.
+      link.waiting = 1 + link.rng() % static_cast<size_t>(rate * 80 / 1000);
+      link.run_for(150ms);
+    }
+    link.waiting = SIZE_MAX;
+    CHECK(link.run_for(300ms).wait < 100ms);
   }
 }
 

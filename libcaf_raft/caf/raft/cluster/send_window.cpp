@@ -1,6 +1,7 @@
 #include "caf/raft/cluster/send_window.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace caf::raft {
 
@@ -15,6 +16,9 @@ constexpr timespan stale_after = std::chrono::seconds(1);
 
 /// The gain once the window has been too large.
 constexpr double careful_gain = 0.25;
+
+/// The wait behind a smaller share of the window says too little about the link.
+constexpr double least_proof = 0.2;
 
 } // namespace
 
@@ -45,14 +49,16 @@ bool send_window::wants_mark() const {
 
 uint64_t send_window::mark(time_point now) {
   measures_ = false;
-  marks_.emplace_back(sent_, now);
+  marks_.push_back({sent_, sent_ - read_, now});
   return marked_at_ = sent_;
 }
 
 bool send_window::reported(uint64_t position, time_point now) {
-  if (marks_.empty() || marks_.front().first != position)
+  if (marks_.empty() || marks_.front().position != position)
     return false;
-  auto sent = marks_.front().second;
+  auto sent = marks_.front().at;
+  auto filled = static_cast<double>(marks_.front().behind)
+                / static_cast<double>(size_);
   marks_.pop_front();
   auto pause = now - std::max(sent, std::exchange(reported_at_, now));
   pause_ = std::max(pause, pause_ * 7 / 8);
@@ -64,7 +70,9 @@ bool send_window::reported(uint64_t position, time_point now) {
     auto share = gain_ * (1.0 - 1.0 * wait / accepted);
     auto more
       = static_cast<size_t>(share * static_cast<double>(position - read_));
-    if (is_limited()
+    // The wait behind a full window would be longer, in proportion.
+    auto has_proven = filled >= std::max(least_proof, 1.0 * wait / accepted);
+    if ((is_limited() && has_proven)
         || (size_ < nearby_window && now - sent < nearby_round_trip))
       size_ = std::min(size_ + more, largest);
   } else if (sent >= handled_at_) {

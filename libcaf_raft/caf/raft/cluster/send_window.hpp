@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <utility>
 
 namespace caf::raft {
 
@@ -57,6 +56,13 @@ public:
   bool reported(uint64_t position, time_point now);
 
 private:
+  struct sent_mark {
+    uint64_t position = 0;
+    /// How many bytes were on their way before it.
+    uint64_t behind = 0;
+    time_point at;
+  };
+
   /// Whether the window was nearly full, or too small for a frame, since the oldest of
   /// the bytes on their way were sent.
   bool is_limited() const {
@@ -71,8 +77,8 @@ private:
   /// The values of `sent_` at the newest mark, and when the window last was a limit.
   uint64_t marked_at_ = 0;
   uint64_t limited_at_ = 0;
-  /// The positions of the marks on their way, and when they were sent.
-  std::deque<std::pair<uint64_t, time_point>> marks_;
+  /// The marks on their way.
+  std::deque<sent_mark> marks_;
   timespan quickest_ = timespan::max();
   /// No bytes pass until all marks are back and the next one has left, so that this
   /// one measures the way without a queue.
