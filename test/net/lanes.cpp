@@ -80,6 +80,29 @@ TEST_CASE_FIXTURE(open_connection,
   CHECK(arrived() == std::vector<uint64_t>{4, 3, 1, 2});
 }
 
+TEST_CASE_FIXTURE(open_connection,
+                  "a frame that expires is dropped unless it has begun") {
+  auto send_for = [&](timespan time, uint64_t number) {
+    opener.tell(send_frame{.frame = numbered(number, 100'000),
+                           .by = lane::entries,
+                           .expires = opener.process.sys.now() + time});
+  };
+  using std::chrono::seconds;
+  exchange_until_quiet();
+  opener.send(numbered(1), lane::entries);
+  exchange_until_quiet();
+  send_for(seconds(1), 2);
+  send_for(seconds(1), 3);
+  send_for(seconds(3), 4);
+  send_for(seconds(1), 5);
+  opener.process.run_for(seconds(2));
+  exchange_until_quiet();
+  CHECK(arrived() == std::vector<uint64_t>{1, 2, 4});
+  // Nothing counts as waiting, for which the connection would have less patience.
+  opener.process.run_for(2 * outgoing_connection::patience);
+  CHECK(opener.downs().empty());
+}
+
 TEST_CASE_FIXTURE(open_connection, "entries and chunks take turns") {
   auto busy = lane::entries;
   auto other = lane::chunks;

@@ -126,3 +126,24 @@ TEST_CASE("commands that queue before the answers of followers do not depose "
   CHECK(sim.outcomes[errc::overloaded] > 200);
   CHECK(sim.outcomes[errc::outcome_unknown] == 0);
 }
+
+TEST_CASE("commands whose clients have given up do not queue on a slow link") {
+  overloaded_cluster sim{true};
+  auto first = sim.leader(group);
+  auto other = sim.ids()[first == sim.ids()[0] ? 1 : 0];
+  size_t size = 0;
+  SUBCASE("if each is more than the link carries in its time") {
+    size = 1'000'000;
+  }
+  SUBCASE("if the smallest window is") {
+    size = 8'000;
+    sim.network().limit_rate(other, first, 8'000);
+  }
+  sim.write_for(120s, {other}, size);
+  // The last of them may begin just in time.
+  sim.run_for(15s);
+  sim.outcomes.clear();
+  sim.write(other, "last");
+  sim.run_for(1s);
+  CHECK(sim.outcomes[errc::none] == 1);
+}

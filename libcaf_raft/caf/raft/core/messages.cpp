@@ -49,6 +49,16 @@ lane lane_of(const message& msg) {
   return is_one_of<install_snapshot>(msg) ? lane::chunks : lane::small;
 }
 
+time_point expiry_of(const message& msg, time_point now) {
+  auto* commands = std::get_if<raft::propose>(&msg);
+  if (commands == nullptr)
+    return time_point::max();
+  timespan longest{};
+  for (auto& x : commands->proposals)
+    longest = std::max(longest, x.time_left);
+  return now + longest;
+}
+
 bool is_name_of_message(std::string_view name) {
   return std::find(message_names.begin(), message_names.end(), name)
          != message_names.end();

@@ -245,6 +245,8 @@ struct send_frame {
   bool has_types = false;
   /// With `has_types`: the frame is kept until `drop_group` names this group.
   group_id group{};
+  /// If it still waits for the window at this time, it is dropped.
+  time_point expires = time_point::max();
 };
 
 /// An outgoing connection has completed its handshake.

@@ -16,14 +16,16 @@ namespace caf::raft {
 class lane_queue {
 public:
   /// @pre `by` is not `lane::urgent`, whose frames never wait.
-  void push(lane by, const wire::frame_ptr& frame) {
-    lanes_[static_cast<size_t>(by)].frames.push_back(frame);
+  /// @param expires The frame is dropped unless it has begun to pass by then.
+  void push(lane by, const wire::frame_ptr& frame, time_point expires) {
+    lanes_[static_cast<size_t>(by)].frames.push_back({frame, expires});
     waiting_ += frame->size;
   }
 
   /// Returns what to write next: a frame, a part of one, or a mark. Null if there
   /// is nothing, or the window is full.
   wire::frame_ptr next(time_point now) {
+    drop_expired(now);
     if (auto frame = window_.wants_mark() ? nullptr : take(now))
       return frame;
     // A full window may want a mark, too.
@@ -51,8 +53,13 @@ public:
   }
 
 private:
+  struct waiting_frame {
+    wire::frame_ptr content;
+    time_point expires;
+  };
+
   struct waiting_frames {
-    std::deque<wire::frame_ptr> frames;
+    std::deque<waiting_frame> frames;
     /// How many bytes of the first one were sent.
     size_t sent = 0;
   };
@@ -61,9 +68,17 @@ private:
     return x == lane::entries ? lane::chunks : lane::entries;
   }
 
+  void drop_expired(time_point now) {
+    for (auto& [frames, sent] : lanes_)
+      while (sent == 0 && !frames.empty() && frames.front().expires < now) {
+        waiting_ -= frames.front().content->size;
+        frames.pop_front();
+      }
+  }
+
   wire::frame_ptr take_from(lane by, std::optional<time_point> now) {
     auto& from = lanes_[static_cast<size_t>(by)];
-    auto frame = from.frames.front();
+    auto frame = from.frames.front().content;
     auto rest = frame->view().subspan(from.sent);
     auto size = now ? window_.take(rest.size(), *now) : rest.size();
     if (size == 0)

@@ -140,7 +140,7 @@ void outgoing_connection::on(const send_frame& msg) {
   if (msg.by == lane::urgent)
     stream_.out(msg.frame);
   else
-    lanes_.push(msg.by, msg.frame);
+    lanes_.push(msg.by, msg.frame, msg.expires);
   write_waiting();
 }
 

@@ -15,7 +15,9 @@ void member_connections::changed(const peer_changed& msg) {
 void member_connections::send(server_id to, const message& msg) const {
   if (auto i = peers_.find(to); i != peers_.end())
     post(self_, i->second,
-         send_frame{wire::encode(group_, msg, joined_), core::lane_of(msg)});
+         send_frame{.frame = wire::encode(group_, msg, joined_),
+                    .by = core::lane_of(msg),
+                    .expires = core::expiry_of(msg, now(self_))});
 }
 
 bool member_connections::has_node_heartbeats(const member_identity& x) const {

@@ -312,6 +312,7 @@ private:
   void add_end(direction_id id, const std::string& reason);
   timespan latency(const direction& of);
   void repeat(direction_id id, const frame_ptr& frame);
+  void lose_expired(direction& of, const frame_ptr& sent);
   uint64_t message_ending_with(direction_id id, const frame_ptr& frame);
   uint64_t observe(direction_id id, const frame_ptr& frame);
 

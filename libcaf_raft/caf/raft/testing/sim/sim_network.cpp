@@ -172,6 +172,7 @@ void sim_network::send(direction_id towards, const wire::frame_ptr& frame) {
   auto* x = find(towards);
   if (x == nullptr || x->closed)
     return;
+  lose_expired(*x, frame);
   auto* whole = type_of(*frame) == wire::frame_type::part
                   ? &x->lanes[lane_of_part(*frame)].front()
                   : nullptr;
@@ -199,9 +200,12 @@ void sim_network::send_sealed(direction_id towards, bytes_view sealed,
                               const wire::frame_ptr& content) {
   CAF_RAFT_ASSERT(!holding_);
   auto* x = find(towards);
-  if (x != nullptr && !x->closed)
-    add_frame(towards, sealed,
-              content ? message_ending_with(towards, content) : 0);
+  if (x == nullptr || x->closed)
+    return;
+  if (content)
+    lose_expired(*x, content);
+  add_frame(towards, sealed,
+            content ? message_ending_with(towards, content) : 0);
 }
 
 void sim_network::send_bytes(direction_id towards, bytes_view content) {
@@ -311,6 +315,28 @@ void sim_network::add_end(direction_id id, const std::string& reason) {
   last.kind = packet::kind_t::end;
   last.text = reason;
   add(id, std::move(last));
+}
+
+/// A lane keeps its order, so the sender has dropped the frames before the one that
+/// it sends now.
+void sim_network::lose_expired(direction& of, const frame_ptr& sent) {
+  auto is_part = type_of(*sent) == wire::frame_type::part;
+  auto is_sent = [&](const queued_frame& x) {
+    if (!is_part)
+      return x.content == sent;
+    auto part
+      = sent->view().subspan(wire::frame_header_size + sizeof(uint64_t));
+    return x.bytes_left < x.content->size
+           || as_text(x.content->view()).starts_with(as_text(part));
+  };
+  auto& waiting = of.lanes[is_part ? lane_of_part(*sent)
+                                   : static_cast<size_t>(lane::entries)];
+  if (auto i = std::ranges::find_if(waiting, is_sent); i != waiting.end())
+    for (auto count = i - waiting.begin(); count > 0; --count) {
+      if (!holding_)
+        lose(waiting.front().message);
+      waiting.pop_front();
+    }
 }
 
 /// Takes a frame or a part out of its lane, since it is sent now. Observes a frame
