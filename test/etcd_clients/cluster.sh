@@ -85,7 +85,7 @@ start_member() {
   local id port peers=()
   for id in 1 2 3; do peers+=("127.0.0.1:$(($(client_port "$1" "$id") + 1))"); done
   port=$(client_port "$1" "$2")
-  if [[ $1 == kvnode && ! ${as_etcd-} ]]; then
+  if [[ $1 != etcd && ! ${as_etcd-} ]]; then
     start "$1$2" "$kvnode" --id "$2" --cluster "$(IFS=,; echo "${peers[*]}")" \
       --port "$port" --data-dir "$work/$1$2" "${@:3}"
   else

@@ -134,7 +134,12 @@ func compareRequests(ours, theirs *server, name string, send request) {
 func main() {
 	oursAt := flag.String("kvnode", "", "endpoints of kvnode")
 	theirsAt := flag.String("etcd", "", "endpoints of etcd")
+	olderAt := flag.String("older", "", "endpoints of an older kvnode, instead of etcd")
 	flag.Parse()
+	other := "etcd"
+	if *olderAt != "" {
+		other, theirsAt = "older", olderAt
+	}
 	if *only != "" && *only != "requests" && *only != "lists" && *only != "watches" {
 		log.Fatal("-only takes requests, lists or watches")
 	}
@@ -143,7 +148,7 @@ func main() {
 	}
 	value = strings.Repeat("x", *valueBytes)
 	ours, theirs := connect(*oursAt), connect(*theirsAt)
-	fmt.Printf("%-32s %9s %9s %6s\n", "", "kvnode", "etcd", "ratio")
+	fmt.Printf("%-32s %9s %9s %6s\n", "", "kvnode", other, "ratio")
 	if *only == "" || *only == "requests" {
 		compareRequests(ours, theirs, "puts", put)
 		compareRequests(ours, theirs, "gets", get)
