@@ -52,3 +52,12 @@ test('a change that a proxy has given up may have been done', () => {
   assert.match(failure(new Refused(502, '', 'Bad Gateway')), /^Not known/);
   assert.match(failure(new Refused(503, 'no_leader', 'no leader')), /^Not done/);
 });
+
+test('a new key stays in its folder, even if no field can hold that name', () => {
+  for (const folder of [utf8('a\\n/'), utf8('a\nb/'), Uint8Array.of(0xe9, 0x2f)]) {
+    const draft = new Draft(null, folder);
+    // As a field does.
+    draft.name = draft.name.replaceAll('\n', '') + 'x';
+    assert.deepEqual([...draft.key], [...folder, ...utf8('x')]);
+  }
+});

@@ -141,6 +141,8 @@ std::string unknown_argument(const CLI::App& at, std::string word) {
   // Its value may be a secret.
   if (is_option)
     word = word.substr(0, word.find('='));
+  if (is_option && std::ranges::find(known, word) != known.end())
+    return fmt::format("'{}' must come before --", word);
   auto hint = hint_for(word, known);
   for (auto* inner : at.get_subcommands())
     if (is_option && inner->get_option_no_throw(word) != nullptr)

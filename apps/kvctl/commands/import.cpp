@@ -36,7 +36,7 @@ std::optional<std::string> text_in(const json& fields,
 }
 
 std::optional<exported_key> parse_exported(std::string_view line) {
-  auto fields = json::parse(line, nullptr, false);
+  auto fields = json::parse(kvnode::for_json_parser(line), nullptr, false);
   auto key = text_in(fields, "key");
   auto value = text_in(fields, "value");
   // So `kvctl list --json` marks its items.

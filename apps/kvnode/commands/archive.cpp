@@ -143,7 +143,7 @@ struct archive_tour {
     fmt::print("{}  {}  deletes {}{} keys, first '{}'. Before it: --until {}\n",
                exact_time(x.time), x.entry.index().value, deletes,
                puts > 0 ? fmt::format(" and writes {}", puts) : "",
-               on_one_line(first), x.entry.index().value - 1);
+               escaped(first), x.entry.index().value - 1);
   }
 };
 

@@ -1,8 +1,9 @@
 // What people make of a key and its value until it is written. Bytes that they have not
 // changed stay as they are.
 
+import {noBytes} from './bytes.js';
 import {formattedJson} from './json_text.js';
-import {plainText, utf8} from './text.js';
+import {plainText, textOf, utf8} from './text.js';
 
 /** @import {Pair} from './store_types.d.ts' */
 
@@ -32,6 +33,8 @@ function shared(x, y) {
 export class Draft {
   /** The name of a new key. */
   name;
+  /** What comes before that name, since a field cannot hold it. */
+  folder;
   /** Takes the place of the text. @type {File | null} */
   file = null;
   /** What the key had when a change was refused; null: it did not exist.
@@ -56,10 +59,13 @@ export class Draft {
 
   /**
    * @param {Pair | null} pair As it was read; null: a new key.
-   * @param {string} [name] How the name of a new key begins.
+   * @param {Uint8Array} [folder] How the name of a new key begins.
    */
-  constructor(pair, name = '') {
-    this.name = this.#firstName = name;
+  constructor(pair, folder = noBytes) {
+    const name = textOf(folder);
+    const fitsField = name !== null && !/[\0\r\n]/.test(name);
+    this.name = this.#firstName = fitsField ? name : '';
+    this.folder = fitsField ? noBytes : folder;
     this.pair = pair;
     const text = !pair ? ''
       : pair.value.length > editableBytes ? null : plainText(pair.value);
@@ -70,7 +76,7 @@ export class Draft {
   }
 
   get key() {
-    return this.pair?.key ?? utf8(this.name);
+    return this.pair?.key ?? Uint8Array.from([...this.folder, ...utf8(this.name)]);
   }
 
   get text() {

@@ -2,7 +2,7 @@
 
 import {ask, patience, Refused} from './api.js';
 import {base64, isSame, noBytes} from './bytes.js';
-import {bytesOf, percentEncoded, utf8} from './text.js';
+import {bytesOf, percentEncoded, unescaped, utf8} from './text.js';
 
 /** @import {Item, KeyInfo, Page, Pair} from './store_types.d.ts' */
 
@@ -29,7 +29,7 @@ const pairOf = ({key, key_base64, value, value_base64, ...numbers}) =>
  * @param {Refused | null} refusal
  */
 export const prefixOfToken = refusal =>
-  utf8(refusal?.message.match(/keys that begin with '(.*)'$/s)?.[1] ?? '');
+  unescaped(refusal?.message.match(/keys that begin with '(.*)'$/s)?.[1] ?? '');
 
 /** @param {Uint8Array} key */
 function pathOf(key) {

@@ -8,8 +8,8 @@ import {button, field, h} from './dom.js';
 import {Draft, editableBytes} from './draft.js';
 import {deleteKey, readKey, writeKey} from './key_api.js';
 import {KeyHistory} from './key_history.js';
-import {byteSize, escaped, invisibles, listed, number, percentEncoded, shortened,
-        textOf} from './text.js';
+import {byteSize, escaped, invisibles, listed, number, percentEncoded,
+        shortened} from './text.js';
 import {excerpt, sizeView} from './value_view.js';
 
 /** @import {Child} from './types.d.ts' */
@@ -44,7 +44,7 @@ export class KeyDialog {
    * @param {Uint8Array} [folder] Where the new key is proposed.
    */
   open(pair, folder = noBytes) {
-    this.#draft = this.#drafts.get(nameOf(pair)) ?? new Draft(pair, textOf(folder) ?? '');
+    this.#draft = this.#drafts.get(nameOf(pair)) ?? new Draft(pair, folder);
     this.#drafts.set(nameOf(pair), this.#draft);
     this.#history = pair?.writes ? new KeyHistory(this.changed, pair) : null;
     this.#invisibles = invisibles(this.#draft.text ?? '');
@@ -162,7 +162,8 @@ export class KeyDialog {
   /** @param {Draft} draft */
   #nameView(draft) {
     return [
-      h('label', {for: 'key'}, 'Key'),
+      h('label', {for: 'key'},
+        draft.folder.length > 0 ? `Key in ${escaped(draft.folder)}` : 'Key'),
       h('input', {id: 'key', name: 'key', required: true, autofocus: true,
                   readonly: draft.isBusy, ...field(draft.name, name => {
                     // What was found out is about another key.

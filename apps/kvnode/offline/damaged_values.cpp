@@ -81,7 +81,7 @@ void inspect_survivor(raft::offline::stopped_member& member) {
 std::string describe_value(const value_name& x) {
   return fmt::format(
     "the value of key '{}' at revision {} is missing or fails its checksum",
-    on_one_line(x.key), x.revision.value);
+    escaped(x.key), x.revision.value);
 }
 
 std::vector<value_name> mend_values(kv_state& state,

@@ -222,7 +222,7 @@ job scrub_disk(const member_parts& member) {
                 .log = {opts.node.log_lines, ""},
                 .rebuild = rebuild,
                 .start_again = start_again,
-                .show_key = [](std::string_view x) { return on_one_line(x); }});
+                .show_key = [](std::string_view x) { return escaped(x); }});
   auto values = [content = member.content] {
     auto state = content->shared_state();
     return value_damage{state->damage.size(),

@@ -269,6 +269,7 @@ TEST_CASE("a refusal suggests what may be meant") {
     {{"--cacert", "ca.crt", "status"}, "--tls-ca"},
     {{"put", "a", "two", "words"}, "needs quotes"},
     {{"put", "a", "-x"}, "goes after --"},
+    {{"put", "a", "--", "-x", "--ttl", "3"}, "must come before --"},
     {{"status", "--token=secret"}, "--token-file"},
     {{"status", "--token", "secret"}, "--token-file"},
     {{"status", "--endpoints", "tcp://h:1"}, "https://"},

@@ -79,6 +79,13 @@ TEST_CASE("an import fails at the first line that it cannot write") {
   }
 }
 
+TEST_CASE("an import does not take a zero byte for the end of a line") {
+  import_stage x;
+  std::string item = R"({"key":"a","value":"1"})";
+  CHECK(x.run({"import"}, item + '\0' + item).starts_with("invalid||line 1: "));
+  CHECK(x.run({"import"}, item + '\0').starts_with("done|1 written"));
+}
+
 TEST_CASE("an import whose answer is lost says how to check the key") {
   played_store x;
   x.serve = [](const request&) { return lost(); };

@@ -121,6 +121,12 @@ void read_leases(const bolt::reader& from, kv_state& to) {
 void read_users(const bolt::reader& from, user_table& to) {
   using enum user_change::op_t;
   auto apply = [&](const user_change& x) {
+    // No request could name it, not even to delete it.
+    if (!is_utf8(x.name))
+      throw std::runtime_error{
+        fmt::format("the name of the {} '{}' is not UTF-8. Delete it, and take "
+                    "another snapshot",
+                    x.op == add_role ? "role" : "user", escaped(x.name))};
     auto error = to.apply(x, raft::index_t{1});
     // A role that does not exist gives no rights.
     if (error != store_error::none && error != store_error::role_not_found)
@@ -175,12 +181,11 @@ std::map<std::string, std::string_view> last_changes(const bolt::reader& from,
 void take_key(const pb::KeyValue& x, snapshot_summary& about, kv_state& to) {
   constexpr size_t shown_bytes = 60;
   if (x.key().size() > max_key_size)
-    throw std::runtime_error{
-      fmt::format("the key that begins with '{}' has {} bytes, and kvnode "
-                  "allows {}. Delete "
-                  "it, and take another snapshot",
-                  on_one_line(x.key().substr(0, shown_bytes)), x.key().size(),
-                  max_key_size)};
+    throw std::runtime_error{fmt::format(
+      "the key that begins with '{}' has {} bytes, and kvnode "
+      "allows {}. Delete "
+      "it, and take another snapshot",
+      escaped(x.key().substr(0, shown_bytes)), x.key().size(), max_key_size)};
   auto* lease = to.leases.find(x.lease());
   key_record record{x.key(),
                     x.value(),

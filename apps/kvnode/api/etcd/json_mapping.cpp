@@ -168,7 +168,7 @@ caf::raft::result_of<caf::raft::done> from_json(std::string_view text,
     if (text.size() > max_message_values
         && count_values(text) > max_message_values)
       throw std::invalid_argument("the request has too many elements");
-    auto json = nlohmann::json::parse(text, nullptr, false);
+    auto json = nlohmann::json::parse(for_json_parser(text), nullptr, false);
     if (json.is_discarded())
       throw std::invalid_argument("the request is not valid JSON");
     read_message(json, to, 0);

@@ -2,6 +2,7 @@
 #include "kvnode/service/passwords.hpp"
 #include "kvnode/store/user_table.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 
 // The service Auth (docs/store/users.md).
@@ -95,11 +96,21 @@ bool hash_in_turn(rpc& call, const std::string& user, const std::string& guess,
 
 // -- changes ------------------------------------------------------------------
 
+/// Shows the name of a user or a role so that the audit log tells where it ends.
+std::string audited_name(std::string_view name) {
+  auto shown = escaped(name.substr(0, user_table::max_name));
+  if (name.find_first_of(" '") == name.npos)
+    return shown;
+  boost::replace_all(shown, "'", "\\'");
+  return "'" + shown + "'";
+}
+
 /// @param action For the audit log, in which the name follows.
 void change_users(rpc& call, std::string_view action, const user_change& x) {
   if (x.name.size() > user_table::max_name)
     return call.fail(error_of(store_error::too_many_users));
-  call.audit(on_one_line(trimmed(fmt::format("{} {}", action, x.name))));
+  call.audit(
+    std::string{trimmed(fmt::format("{} {}", action, audited_name(x.name)))});
   call.reply_after<pb::HeaderResponse>(x, [](auto&, auto&) {});
 }
 
@@ -285,12 +296,12 @@ void serve_delete_user(rpc& call, pb::UserRequest& x) {
 }
 
 void serve_grant_role(rpc& call, pb::GrantRoleRequest& x) {
-  change_users(call, fmt::format("grant role {:.256} to", x.role()),
+  change_users(call, fmt::format("grant role {} to", audited_name(x.role())),
                {user_op::grant_role, x.user(), x.role()});
 }
 
 void serve_revoke_role(rpc& call, pb::RevokeRoleRequest& x) {
-  change_users(call, fmt::format("revoke role {:.256} from", x.role()),
+  change_users(call, fmt::format("revoke role {} from", audited_name(x.role())),
                {user_op::revoke_role, x.name(), x.role()});
 }
 

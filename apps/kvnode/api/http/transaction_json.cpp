@@ -409,6 +409,8 @@ raft::result_of<nlohmann::json> parse_strictly(std::string_view text) {
     return true;
   };
   try {
+    if (for_json_parser(text).size() != text.size())
+      throw invalid_body{"the body is not JSON: it contains a zero byte"};
     return nlohmann::json::parse(text, check);
   } catch (const invalid_body& x) {
     return raft::failure{raft::errc::invalid_argument, x.what()};

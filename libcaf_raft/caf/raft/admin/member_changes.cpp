@@ -2,6 +2,7 @@
 
 #include "caf/raft/http/dry_run.hpp"
 #include "caf/raft/http/request_fields.hpp"
+#include "caf/raft/http/text.hpp"
 #include "caf/raft/node_address.hpp"
 #include "caf/raft/support/plain_text.hpp"
 
@@ -27,7 +28,8 @@ failure invalid_change(std::string text) {
 nlohmann::json parse_body(const http_request& from) {
   if (from.body.size() > max_body)
     return nlohmann::json::value_t::discarded;
-  return nlohmann::json::parse(plain_text(from.body), nullptr, false);
+  return nlohmann::json::parse(for_json_parser(plain_text(from.body)), nullptr,
+                               false);
 }
 
 /// @returns The normalized address; `nullopt` if it is not valid.

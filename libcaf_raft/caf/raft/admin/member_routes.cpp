@@ -7,6 +7,7 @@
 #include "caf/raft/http/dry_run.hpp"
 #include "caf/raft/http/failures.hpp"
 #include "caf/raft/http/request_fields.hpp"
+#include "caf/raft/http/text.hpp"
 #include "caf/raft/support/plain_text.hpp"
 
 #include <fmt/format.h>
@@ -99,7 +100,7 @@ std::optional<server_id> parse_new_leader(std::string_view body) {
     return server_id{};
   if (body.size() > 1024)
     return std::nullopt;
-  auto parsed = json::parse(plain_text(body), nullptr, false);
+  auto parsed = json::parse(for_json_parser(plain_text(body)), nullptr, false);
   if (!parsed.is_object())
     return std::nullopt;
   auto i = parsed.find("to");

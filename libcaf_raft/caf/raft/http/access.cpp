@@ -134,7 +134,7 @@ http_answer refuse_keys(std::string_view prefix) {
   return error_answer(403, "forbidden",
                       fmt::format("the token is only for keys that begin with "
                                   "'{}'",
-                                  prefix));
+                                  escaped(prefix)));
 }
 
 // -- pages of browsers --------------------------------------------------------

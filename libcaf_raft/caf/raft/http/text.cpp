@@ -177,6 +177,32 @@ std::string on_one_line(std::string_view xs) {
   return result;
 }
 
+std::string escaped(std::string_view xs, std::string_view plain) {
+  namespace utf = boost::locale::utf;
+  std::string result;
+  for (auto next = xs.begin(); next != xs.end();) {
+    auto first = next;
+    auto x = utf::utf_traits<char>::decode(next, xs.end());
+    auto is_valid = utf::is_valid_codepoint(x);
+    if (!is_valid)
+      next = first + 1;
+    if ((is_valid && !is_control(x) && x != '\\')
+        || plain.find(*first) != plain.npos)
+      result.append(first, next);
+    else if (auto i = std::string_view{"\n\t\\"}.find(*first); i != xs.npos)
+      result += {'\\', "nt\\"[i]};
+    else
+      for (; first != next; ++first)
+        append_format(result, "\\x{:02x}", static_cast<uint8_t>(*first));
+  }
+  return result;
+}
+
+std::string_view for_json_parser(std::string_view xs) {
+  auto zero = xs.find('\0');
+  return xs.find_first_not_of('\0', zero) == xs.npos ? xs : "";
+}
+
 std::string base64(std::string_view xs) {
   return kj::encodeBase64(kj::arrayPtr(xs.data(), xs.size()).asBytes()).cStr();
 }

@@ -60,6 +60,16 @@ bool is_utf8(std::string_view xs);
 /// terminal.
 std::string on_one_line(std::string_view xs);
 
+/// Shows a key, a value or a name so that no other one looks the same. Replaces what a
+/// terminal would act on, and bytes that are not UTF-8: `\x1b`.
+/// @param plain Characters to leave as they are, among the line feed, the tab
+///              and the backslash, which otherwise become `\n`, `\t` and `\\`.
+std::string escaped(std::string_view xs, std::string_view plain = {});
+
+/// Returns a text for the JSON parser, which would stop at a zero byte and ignore
+/// the rest. If there is such a rest, returns an empty text, which is no JSON.
+std::string_view for_json_parser(std::string_view xs);
+
 std::string base64(std::string_view xs);
 
 /// Accepts only the standard alphabet with padding, and line ends.

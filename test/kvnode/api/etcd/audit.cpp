@@ -300,3 +300,16 @@ TEST_CASE("only the newest lines are kept for a report") {
     lines.report({{"--id", "2"}})
     == R"({"options":{"--id":"2"},"dropped_lines":3,"log":[{"n":4},{"n":5}]})");
 }
+
+TEST_CASE_FIXTURE(audit_fixture, "the log tells similar names of users apart") {
+  auto line_for = [&](std::string_view name) {
+    send("POST /v3/auth/user/delete", "ops",
+         nlohmann::json{{"name", name}}.dump());
+    http.reset();
+    return take();
+  };
+  CHECK(line_for("ann").starts_with("delete user ann,"));
+  CHECK(line_for("ann ").starts_with("delete user 'ann ',"));
+  CHECK(line_for("'ann'").starts_with(R"(delete user '\'ann\'',)"));
+  CHECK(line_for("a\\n").starts_with(R"(delete user a\\n,)"));
+}

@@ -109,6 +109,24 @@ TEST_CASE("a role keeps a range without a first key on its way to etcd") {
   CHECK(role.begin()->first.second == "m");
 }
 
+TEST_CASE("a snapshot is refused with the name that is not UTF-8") {
+  using enum user_change::op_t;
+  auto error_with = [](const std::string& user, const std::string& role) {
+    kv_state state;
+    for (const auto& x :
+         {user_change{add_role, role}, user_change{add_user, user},
+          user_change{grant_role, user, role}})
+      REQUIRE(state.users.apply(x, version_t{1}) == store_error::none);
+    std::string file;
+    etcd::write_snapshot(state, {}, version_t{9},
+                         [&](std::string_view y) { file += y; });
+    return content_or_error(file, true);
+  };
+  CHECK(error_with("u", "r") == "at 9");
+  CHECK(error_with("u\xf6", "r").starts_with("the name of the user 'u\\xf6'"));
+  CHECK(error_with("u", "r\xf6").starts_with("the name of the role 'r\\xf6'"));
+}
+
 TEST_CASE("only the last change of a key comes along from etcd") {
   CHECK(content_or_error(
           database_with({"a", "b", "-a", "c", "b", "-c", "c", "-d"}), false)

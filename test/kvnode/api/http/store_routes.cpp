@@ -227,6 +227,7 @@ TEST_CASE("an invalid transaction is refused with the place of the mistake") {
   for (auto [body, reason] : std::vector<std::pair<std::string, const char*>>{
          {"", "not JSON"},
          {"{} x", "not JSON at byte 4"},
+         {std::string{"{}\0{}", 5}, "a zero byte"},
          {"1e999", "too large"},
          {"[]", "expected an object"},
          {R"({"than":[]})", "unknown field 'than'"},
