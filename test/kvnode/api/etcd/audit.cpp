@@ -302,11 +302,16 @@ TEST_CASE("only the newest lines are kept for a report") {
 }
 
 TEST_CASE_FIXTURE(audit_fixture, "the log tells similar names of users apart") {
+  store.store.enter_version(3);
   auto line_for = [&](std::string_view name) {
     send("POST /v3/auth/user/delete", "ops",
          nlohmann::json{{"name", name}}.dump());
+    // The member catches up first.
+    http->calls().on(asked.back().id, raft::outcome{});
+    auto result = take();
     http.reset();
-    return take();
+    lines.clear();
+    return result;
   };
   CHECK(line_for("ann").starts_with("delete user ann,"));
   CHECK(line_for("ann ").starts_with("delete user 'ann ',"));
