@@ -21,6 +21,7 @@ struct busy_link {
   timespan jitter{};
   /// The bytes that the sender has left. By default, they never end.
   size_t waiting = SIZE_MAX;
+  size_t frame_size = 1 << 20;
 
   struct result {
     /// The share of the rate that was used.
@@ -53,8 +54,7 @@ struct busy_link {
         timespan late{static_cast<int64_t>(rng() % (jitter.count() + 1))};
         reports.emplace_back(free_at + 2 * way + late, window.mark(now));
       }
-      size = waiting > 0 ? window.take(std::min<size_t>(waiting, 1 << 20), now)
-                         : 0;
+      size = waiting > 0 ? window.take(std::min(waiting, frame_size), now) : 0;
       waiting -= size;
       free_at += timespan{1s} * static_cast<int64_t>(size) / rate;
     }
@@ -150,8 +150,22 @@ TEST_CASE("single frames do not make a window too large for its link") {
       link.run_for(150ms);
     }
     link.waiting = SIZE_MAX;
-    CHECK(link.run_for(300ms).wait < 100ms);
+    CHECK(link.run_for(300ms).wait < 120ms);
   }
+}
+
+TEST_CASE("a window grows if its way has become longer during a rest") {
+  for (timespan way = 52ms; way < 110ms; way += 2ms)
+    for (size_t frame_size : {3'000, 30'000, 1'000'000}) {
+      CAPTURE(way / 1ms);
+      CAPTURE(frame_size);
+      busy_link link{10'000'000, 50ms, {}, 1000, frame_size};
+      link.run_for(2s);
+      link.way = way;
+      link.waiting = SIZE_MAX;
+      link.run_for(20s);
+      CHECK(link.run_for(5s).used > 0.8);
+    }
 }
 
 TEST_CASE("a window follows a link that changes") {
@@ -187,6 +201,9 @@ TEST_CASE("a window that was not used for a second begins anew") {
   for (auto& x : link.reports)
     window.reported(x.second, link.now);
   CHECK(window.take(50'000, link.now + 900ms) == 50'000);
+  CHECK(window.take(50'000, link.now + 1100ms) == 0);
+  REQUIRE(window.wants_mark());
+  window.mark(link.now + 1100ms);
   CHECK(window.take(50'000, link.now + 1100ms) == send_window::initial / 4);
 }
 

@@ -39,7 +39,7 @@ void run(uint64_t seed, tally& seen) {
 } // namespace
 
 TEST_CASE("a backup is the true state at its revision, with its history") {
-  seed_range seeds{"backups", 8};
+  seed_range seeds{"backups", 24};
   tally seen;
   seeds.run([&](uint64_t seed) { run(seed, seen); });
   if (!seeds.is_representative())

@@ -23,8 +23,10 @@ constexpr double least_proof = 0.2;
 } // namespace
 
 size_t send_window::take(size_t waiting, time_point now) {
-  if (size_ > initial && marks_.empty() && now - reported_at_ > stale_after) {
-    size_ = initial;
+  if (!measures_ && marks_.empty() && now - reported_at_ > stale_after) {
+    size_ = std::min(size_, initial);
+    quickest_ = timespan::max();
+    measures_ = true;
     gain_ = 1;
     read_ = marked_at_ = sent_;
   }
@@ -70,8 +72,9 @@ bool send_window::reported(uint64_t position, time_point now) {
     auto share = gain_ * (1.0 - 1.0 * wait / accepted);
     auto more
       = static_cast<size_t>(share * static_cast<double>(position - read_));
-    // The wait behind a full window would be longer, in proportion.
-    auto has_proven = filled >= std::max(least_proof, 1.0 * wait / accepted);
+    // The wait behind a full window would be longer, in proportion. A window can be full at three
+    // quarters, if the next part does not fit.
+    auto has_proven = filled >= std::max(least_proof, 0.75 * wait / accepted);
     if ((is_limited() && has_proven)
         || (size_ < nearby_window && now - sent < nearby_round_trip))
       size_ = std::min(size_ + more, largest);

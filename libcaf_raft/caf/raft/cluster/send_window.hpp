@@ -40,8 +40,8 @@ public:
 
   /// Returns how many of the waiting bytes may be sent now, and counts them as sent:
   /// all, a quarter of the window in whole words, or none until the next report.
-  /// A large window that was hardly used for a second begins anew, since the link may
-  /// have changed.
+  /// A window that was hardly used for a second begins anew, with a mark that measures
+  /// the way, since the link may have changed.
   size_t take(size_t waiting, time_point now);
 
   /// Returns whether a mark must be sent next.
