@@ -35,6 +35,8 @@ struct peer_record {
   follower_timing timing{};
   /// The newest round of heartbeats that it has answered.
   std::optional<round_t> answered{};
+  /// The newest round in which it got a heartbeat.
+  round_t asked{};
   /// Until then it helps to elect no other leader, by our clock.
   time_point pledged_until = time_point::min();
   /// The commit index that it was last told.
@@ -237,7 +239,8 @@ void ask_all(leader& self, time_point now);
 /// (§6.4).
 /// @returns The members to ask: those that answered most recently, just enough
 ///          for a quorum. All members if too few have answered, or if they are
-///          far away, since any of them may answer first.
+///          far away, since any of them may answer first. A member that lags
+///          behind the quorum gets only some of the rounds.
 /// @pre `wants_round`
 std::vector<server_id> ask_quorum(leader& self, time_point now);
 

@@ -19,6 +19,19 @@ constexpr size_t max_timed_rounds = 256;
 /// How long to wait for a nearby quorum. A member that takes longer is stuck.
 constexpr timespan patience_with_few = std::chrono::milliseconds(5);
 
+/// Heartbeats pass the window of a connection, so reads could flood a slow link with them.
+/// They are spread so that a member gets about this many until it answers the first.
+constexpr int rounds_per_answer = 32;
+
+/// When the next round may follow those under way; empty if it waits for their answer.
+std::optional<time_point> pause_end(const leader& self) {
+  auto newest = self.reads.newest_start();
+  auto result = self.quorum_rtt.pause_ends(newest);
+  if (!result || !newest)
+    return result;
+  return std::max(*result, *newest + self.reads.span() / rounds_per_answer);
+}
+
 /// Whether a quorum answered this round, or a later one.
 bool is_answered(const leader& self, round_t round) {
   return is_quorum_with_self(self, [&](server_id id) {
@@ -57,6 +70,23 @@ std::vector<server_id> smallest_quorum(const leader& self) {
   return result;
 }
 
+/// Returns all other members, except those that lag and were asked a moment ago.
+std::vector<server_id> all_that_keep_up(const leader& self) {
+  auto result = others(self.state.members(), self.state.me.id);
+  auto lags = [&](server_id id) {
+    auto& x = self.peers.at(id);
+    return self.round - x.asked
+           < (self.round - x.answered.value_or(round_t{})) / rounds_per_answer;
+  };
+  if (std::ranges::any_of(result, lags)) {
+    auto needed = smallest_quorum(self);
+    std::erase_if(result, [&](server_id id) {
+      return lags(id) && std::ranges::find(needed, id) == needed.end();
+    });
+  }
+  return result;
+}
+
 } // namespace
 
 // -- rounds -------------------------------------------------------------------
@@ -64,29 +94,33 @@ std::vector<server_id> smallest_quorum(const leader& self) {
 bool wants_round(const leader& self, time_point now) {
   if (!has_committed(self) || !self.reads.is_waiting())
     return false;
-  auto next = self.quorum_rtt.pause_ends(self.reads.newest_start());
+  auto next = pause_end(self);
   return !self.reads.is_underway() || (next && now >= *next);
 }
 
 void ask_all(leader& self, time_point now) {
   note_round(self, now);
-  for (auto& [id, x] : self.peers)
+  for (auto& [id, x] : self.peers) {
     x.progress.asked(self.round);
+    x.asked = self.round;
+  }
   self.ask_all_at.reset();
 }
 
 std::vector<server_id> ask_quorum(leader& self, time_point now) {
   CAF_RAFT_ASSERT(wants_round(self, now));
   note_round(self, now);
-  if (self.quorum_rtt.pause())
-    return others(self.state.members(), self.state.me.id);
-  if (!self.ask_all_at)
+  auto is_far = self.quorum_rtt.pause().has_value();
+  if (!is_far && !self.ask_all_at)
     self.ask_all_at = now + patience_with_few;
-  return smallest_quorum(self);
+  auto result = is_far ? all_that_keep_up(self) : smallest_quorum(self);
+  for (auto id : result)
+    self.peers.at(id).asked = self.round;
+  return result;
 }
 
 std::optional<time_point> next_round_at(const leader& self) {
-  auto next = self.quorum_rtt.pause_ends(self.reads.newest_start());
+  auto next = pause_end(self);
   if (!next || !self.reads.is_waiting())
     return self.ask_all_at;
   return std::min(*next, self.ask_all_at.value_or(*next));

@@ -40,6 +40,12 @@ public:
   /// none.
   std::optional<time_point> newest_start() const;
 
+  /// How much earlier the oldest of these rounds started.
+  timespan span() const {
+    return underway_.empty() ? timespan{}
+                             : underway_.back().since - underway_.front().since;
+  }
+
   /// Starts a round, right before its heartbeats are sent.
   /// @param commit The leader's current commit index. The leader must have
   ///               committed an entry of its own term.

@@ -56,10 +56,24 @@ bool open_requests::is_proven(const read_as::mode& mode,
 
 // -- with the leader ----------------------------------------------------------
 
+/// Attempts must not queue up on a slow link. So if many are open, they are spread
+/// over the time that an answer takes.
+time_point open_requests::next_attempt_at() const {
+  constexpr int attempts_per_answer = 16;
+  if (std::ssize(open_attempts_) < attempts_per_answer)
+    return retry_reads_at_;
+  auto newest = open_attempts_.back().second;
+  auto pause = (newest - open_attempts_.front().second) / attempts_per_answer;
+  return std::max(retry_reads_at_,
+                  newest + std::min(pause, cfg_.heartbeat_interval));
+}
+
 request_id open_requests::request_read_index() {
-  if (now_ < retry_reads_at_ || !has_waiting_queries())
+  if (!has_waiting_queries() || now_ < next_attempt_at())
     return {};
   newest_attempt_ = ++last_id_;
+  if (leader_.leader != me_)
+    open_attempts_.emplace_back(newest_attempt_, now_);
   must_ask_again_ = false;
   wants_commit_ = false;
   while (!waiting_queries_.empty()) {
@@ -77,6 +91,9 @@ request_id open_requests::request_read_index() {
 
 void open_requests::read_confirmed(request_id attempt, errc code, index_t index,
                                    bool by_lease) {
+  while (!open_attempts_.empty() && open_attempts_.front().first <= attempt
+         && attempt <= newest_attempt_)
+    open_attempts_.pop_front();
   if (code == errc::none) {
     confirm(attempt, index, by_lease);
   } else if (attempt == newest_attempt_ && !must_ask_again_) {

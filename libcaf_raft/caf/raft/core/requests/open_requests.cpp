@@ -202,6 +202,7 @@ void open_requests::leader_is(leader_of_term x) {
   leader_ = x;
   lacks_room_ = false;
   retry_commands_at_ = retry_control_requests_at_ = retry_reads_at_ = {};
+  open_attempts_.clear();
   for (auto i : all_control_requests())
     settle(i);
 }
@@ -235,6 +236,8 @@ void open_requests::abandon(leader_of_term last, errc fate) {
     window_to_ = {};
     lacks_room_ = false;
   }
+  if (last.leader == leader_.leader)
+    open_attempts_.clear();
   ask_again();
 }
 
@@ -280,7 +283,7 @@ time_point open_requests::next_deadline() const {
     result = std::min(result, deadlines_.begin()->first);
   auto retry_large_at = large_.empty() ? now_ : window_.pause_end();
   for (auto x : {retry_large_at, retry_commands_at_, retry_control_requests_at_,
-                 retry_reads_at_})
+                 has_waiting_queries() ? next_attempt_at() : retry_reads_at_})
     if (x > now_)
       result = std::min(result, x);
   return std::min(result, ask_again_at_.value_or(result));

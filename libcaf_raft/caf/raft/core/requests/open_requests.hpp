@@ -10,6 +10,7 @@
 #include "caf/raft/read_mode.hpp"
 #include "caf/raft/settings.hpp"
 
+#include <deque>
 #include <list>
 #include <map>
 #include <memory>
@@ -379,6 +380,7 @@ private:
   // -- queries (open_reads.cpp) -----------------------------------------------
 
   void begin_read(iterator i);
+  time_point next_attempt_at() const;
   void confirm(request_id attempt, index_t index, bool by_lease);
   void ask_again();
   void run_reads();
@@ -446,6 +448,8 @@ private:
   std::vector<query_request> ready_;
   std::optional<time_point> busy_since_;
   request_id newest_attempt_;
+  /// The attempts that another member has not answered, and when they were made.
+  std::deque<std::pair<request_id, time_point>> open_attempts_;
   /// The answers to all attempts may be lost.
   bool must_ask_again_ = false;
   /// The first attempt for the newest query that does not accept a lease.
