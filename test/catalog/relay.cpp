@@ -30,14 +30,18 @@ TEST_CASE("the relay passes any operations in order: together, or singly to a "
     auto carry = [&] {
       it.run();
       CHECK(all.all<send_frame>().size() == (is_older ? 3 : 1));
-      for (auto& x : all.take<send_frame>())
+      for (auto& x : all.take<send_frame>()) {
+        // A slow link must not queue what no client waits for.
+        CHECK(x.expires == it.sys.now() + std::chrono::seconds(10));
         it.tell(hub,
                 node_message_received{{other, {}}, {}, net::content_of(x)});
+      }
     };
     routed_requests batch{{}, all.as<receiver_of<routed_answers>>()};
     for (uint64_t id : {1, 2, 3})
       batch.all.push_back(
         {id, remote_kind::operation, encode_operation({op::tick{}})});
+    batch.all[1].time_left = timespan{std::chrono::seconds(8)}.count();
     it.tell(caf::actor_cast<receiver_of<routed_requests>>(
               all.take<remote_found>().at(0).link),
             batch);

@@ -5,6 +5,7 @@
 #include "caf/raft/remote/link_clients.hpp"
 #include "caf/raft/wire/codec.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace caf::raft::in_catalog {
@@ -20,10 +21,14 @@ struct relay_way {
   bool operator==(const relay_way&) const = default;
 
   template <class Message>
-  void send(scheduled_actor* self, std::vector<Message> all) const {
+  void send(scheduled_actor* self, std::vector<Message> all,
+            time_point expires) const {
     constexpr auto is_answer = std::is_same_v<Message, remote_answer>;
     auto send_one = [&](relayed_text x) {
-      post(self, peer, send_frame{wire::encode(std::move(x)), lane::entries});
+      post(self, peer,
+           send_frame{.frame = wire::encode(std::move(x)),
+                      .by = lane::entries,
+                      .expires = expires});
     };
     if (takes_batches)
       for (auto& x : frames_of(all))
@@ -81,7 +86,12 @@ public:
   }
 
   void on(forward_waiting) {
-    to_.send(self_, clients_.take());
+    auto all = clients_.take();
+    auto time = now(self_);
+    auto expires = time;
+    for (auto& x : all)
+      expires = std::max(expires, expiry_of(x, time));
+    to_.send(self_, std::move(all), expires);
   }
 
   void on(routed_answers& msg) {
@@ -112,7 +122,7 @@ public:
   }
 
   void on(routed_answers& msg) {
-    to_.send(self_, std::move(msg.all));
+    to_.send(self_, std::move(msg.all), msg.expires);
   }
 
 private:

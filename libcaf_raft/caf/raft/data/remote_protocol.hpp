@@ -1,6 +1,7 @@
 #pragma once
 
 #include "caf/raft/bytes.hpp"
+#include "caf/raft/data/deadline.hpp"
 #include "caf/raft/error.hpp"
 #include "caf/raft/machine_version.hpp"
 #include "caf/raft/read_mode.hpp"
@@ -82,6 +83,14 @@ struct remote_answer {
     return versions && !versions->problem.empty();
   }
 };
+
+/// Returns when a request that is sent or received now, and its answer, are of no use any
+/// longer. The client waits a little longer than it says, and repeats its probes.
+inline time_point expiry_of(const remote_request& x, time_point now) {
+  constexpr auto for_probes = std::chrono::seconds(4);
+  auto wait = deadline_of(now, timespan{x.time_left}, for_probes) - now;
+  return now + wait + wait / 4;
+}
 
 /// Returns the answer that refuses a request, or that replaces another answer.
 template <class Message>

@@ -557,9 +557,12 @@ struct listen_at {
 /// Answers on their way to remote clients.
 struct routed_answers {
   std::vector<remote_answer> all;
+  /// Afterwards no client waits for any of them.
+  time_point expires = time_point::max();
 };
 
-/// Requests on their way to members. Each gets one answer, unless an actor on the way ends.
+/// Requests on their way to members. Each gets one answer, unless an actor on the way ends
+/// or its time is up in the queue of a relay.
 struct routed_requests {
   std::vector<remote_request> all;
   receiver_of<routed_answers> reply_to;

@@ -68,12 +68,14 @@ public:
   }
 
   void on(routed_requests& msg) {
+    auto time = now(self_);
     for (auto& x : msg.all)
       if (auto* group = group_for(x))
-        pass_on(x, *group, msg.reply_to);
+        pass_on(x, *group, msg.reply_to, expiry_of(x, time));
       else
         send_soon(msg.reply_to,
-                  refusal_of(x, errc::no_leader, why_missing(x.group)));
+                  refusal_of(x, errc::no_leader, why_missing(x.group)),
+                  expiry_of(x, time));
   }
 
   void on(outcome& msg) {
@@ -120,6 +122,7 @@ private:
     uint64_t id;
     remote_kind kind;
     bool wants_types;
+    time_point expires;
   };
 
   bool has_only_one() const {
@@ -149,11 +152,11 @@ private:
   }
 
   void pass_on(remote_request& x, const group_published& to,
-               const way_back& from) {
+               const way_back& from, time_point expires) {
     // Clients number their requests independently, so their ids may be equal.
     auto id = ++last_;
     open_.emplace(id.value, open_request{from, to.member.id(), x.handle, x.id,
-                                         x.kind, x.wants_types});
+                                         x.kind, x.wants_types, expires});
     if (x.kind == remote_kind::probe)
       return post(self_, to.member,
                   get_status{id, actor_cast<status_receiver>(self_)});
@@ -176,14 +179,15 @@ private:
       x.types.clear();
     if (x.kind != remote_kind::query && x.kind != remote_kind::local_query)
       x.stamp.reset();
-    send_soon(request.reply_to, std::move(x));
+    send_soon(request.reply_to, std::move(x), request.expires);
   }
 
   /// Answers that arrive together leave together, whichever groups they are from.
-  void send_soon(const way_back& to, remote_answer&& x) {
+  void send_soon(const way_back& to, remote_answer&& x, time_point expires) {
     if (answers_.empty())
       post_self(self_, forward_waiting{});
     auto& [receiver, batch] = answers_[to.id()];
+    batch.expires = receiver ? std::max(batch.expires, expires) : expires;
     if (!receiver)
       receiver = to;
     batch.all.push_back(std::move(x));
