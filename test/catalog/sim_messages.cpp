@@ -1004,4 +1004,16 @@ TEST_CASE("machines of different types exchange messages without a catalog") {
   CHECK(kept.reasons == std::vector{delivery_failure::refused});
 }
 
+TEST_CASE("a message passes a link on which it outlasts a request timeout") {
+  offices x;
+  x.deliver({"c", "a"});
+  for (uint64_t id : {1, 2, 3})
+    x.sim.network().limit_rate(server_id{5}, server_id{id}, 8'000);
+  auto text = std::string(60'000, 'x');
+  x.all.ask_group<office_v1>(server_id{5}, "c", write{"c", "a", 2, false, text})
+    .value();
+  CHECK(x.all.await_messages(120s));
+  CHECK(x.of("a").got["c"] == from_one_to(3));
+}
+
 } // namespace messages_test

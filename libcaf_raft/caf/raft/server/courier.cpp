@@ -21,9 +21,12 @@ constexpr timespan longest_retry_pause = std::chrono::seconds(1);
 /// Messages count as stalled when no trip has succeeded for this many election timeouts.
 constexpr int timeouts_until_stalled = 3;
 
-/// Each step answers within the timeout, unless its actor ends at that moment.
-timespan time_for_trip(const settings& cfg) {
-  return 4 * std::min(cfg.request_timeout, longest_wait / 4);
+/// A message or its answer may need longer than a request timeout on a slow link. So the
+/// time for the receiver is doubled whenever it was too short, up to this factor.
+constexpr int most_patience = 256;
+
+timespan usual_patience(const settings& cfg) {
+  return std::min(cfg.request_timeout, longest_wait / most_patience);
 }
 
 /// Several notices of one kind are named by their whole types (`name_by_types`).
@@ -104,15 +107,23 @@ void courier::on(batches_due& msg) {
 
 void courier::begin(core::message_batch batch) {
   auto id = take_ids();
-  auto& x = trips_
-              .emplace_hint(trips_.end(), id,
-                            trip{id, std::move(batch),
-                                 now_ + time_for_trip(env_.cfg)})
-              ->second;
+  auto usual = usual_patience(env_.cfg);
+  auto before = troubles_.find(batch.channel);
+  auto patience = before == troubles_.end()
+                    ? usual
+                    : std::max(usual, before->second.patience);
+  // Each of the other steps answers within the timeout, unless its actor ends at that moment.
+  auto deadline = now_ + patience + 3 * usual;
+  auto& x
+    = trips_
+        .emplace_hint(trips_.end(), id,
+                      trip{id, std::move(batch), now_, patience, deadline})
+        ->second;
+  deadlines_.emplace_hint(deadlines_.end(), deadline, id);
   if (x.batch.is_overflow)
     return settle(x, settle_returned(x.batch, delivery_failure::backlog_full));
   // One message is enough to find out whether the trouble is over.
-  if (troubles_.contains(x.batch.channel))
+  if (before != troubles_.end())
     x.batch.messages.resize(1);
   auto known = receivers_.find(x.batch.channel);
   if (known != receivers_.end() && known->second.id == x.batch.route
@@ -143,13 +154,14 @@ void courier::end(trip& x) {
         >= timeouts_until_stalled * env_.cfg.election_timeout)
       note_stalled(channel, true);
   }
+  deadlines_.erase({x.deadline, x.id});
   trips_.erase(request_id{x.id});
 }
 
 void courier::turn_ends() {
   note_late_trips();
-  while (!trips_.empty() && trips_.begin()->second.deadline <= now_)
-    fail(trips_.begin()->second, "there was no answer");
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now_)
+    fail(trips_.at(deadlines_.begin()->second), "there was no answer");
   while (!paused_.empty() && paused_.begin()->first <= now_)
     ended_.push_back(paused_.extract(paused_.begin()).mapped());
   if (!acknowledgment_ && !to_acknowledge_.empty())
@@ -161,7 +173,7 @@ void courier::turn_ends() {
 time_point courier::next_deadline() const {
   constexpr auto never = time_point::max();
   return std::min({next_late_trip(),
-                   trips_.empty() ? never : trips_.begin()->second.deadline,
+                   deadlines_.empty() ? never : deadlines_.begin()->first,
                    paused_.empty() ? never : paused_.begin()->first});
 }
 
@@ -266,7 +278,7 @@ void courier::deliver(trip& x, known_receiver& to) {
       {.id = x.id + i,
        .kind = request_kind::operation,
        .payload = delivery_of(me_, x.batch, i, refuses, version),
-       .time_left = env_.cfg.request_timeout,
+       .time_left = x.patience,
        .source = env_.group.value});
   }
   if (all.requests.empty())
@@ -285,6 +297,10 @@ void courier::note_receipt(trip& x, outcome& result) {
   if (place == 0 && x.receipts[0].kind == core::receipt::kind_t::not_yet)
     x.problem = result.code == errc::none ? held_by_backup_text
                                           : reason_in(result);
+  if (place == 0 && result.code == errc::outcome_unknown
+      && now_ - x.begun >= x.patience / 2)
+    trouble_of(x).patience = std::min(2 * x.patience,
+                                      most_patience * usual_patience(env_.cfg));
   if (place == 0 && result.code == errc::too_large)
     trouble_of(x).too_large = x.batch.messages.front().position;
   if (--x.open == 0)
@@ -346,8 +362,7 @@ void courier::note_commit(trip& x, const outcome& result) {
 // -- for operators ------------------------------------------------------------
 
 courier::trouble& courier::trouble_of(const trip& x) {
-  auto begun = x.deadline - time_for_trip(env_.cfg);
-  return troubles_.try_emplace(x.batch.channel, trouble{{}, begun})
+  return troubles_.try_emplace(x.batch.channel, trouble{{}, x.begun})
     .first->second;
 }
 
@@ -355,8 +370,7 @@ time_point courier::next_late_trip() const {
   auto i = trips_.upper_bound(last_late_);
   if (i == trips_.end())
     return time_point::max();
-  return i->second.deadline - time_for_trip(env_.cfg)
-         + timeouts_until_stalled * env_.cfg.election_timeout;
+  return i->second.begun + timeouts_until_stalled * env_.cfg.election_timeout;
 }
 
 void courier::note_late_trips() {

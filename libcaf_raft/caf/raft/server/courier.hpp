@@ -41,6 +41,9 @@ private:
     /// Its requests have the ids from this one on.
     request_id id;
     core::message_batch batch;
+    time_point begun;
+    /// For how long it waits for the receiver.
+    timespan patience;
     time_point deadline;
     /// The number of requests without an outcome.
     size_t open = 0;
@@ -55,6 +58,8 @@ private:
     in_machine::stalled_messages report;
     time_point since;
     timespan pause{};
+    /// That of the next trip, if it is longer than usual.
+    timespan patience{};
     /// The receiver cannot take this message.
     channel_position too_large{};
   };
@@ -97,8 +102,9 @@ private:
   named_sender me_{env_.catalog ? core::hash_of(env_.name)
                                 : core::hash_of(env_.group),
                    env_.group};
-  /// In the order of their deadlines, too.
+  /// In the order in which they have begun.
   std::map<request_id, trip> trips_;
+  std::set<std::pair<time_point, request_id>> deadlines_;
   /// The open trips up to this one count as stalled.
   request_id last_late_;
   std::map<channel_id, known_receiver> receivers_;
