@@ -499,7 +499,8 @@ void followers(const status& x, findings& to) {
                     "network to it loses everything."
                   : "It is paused or overloaded, or the network to it loses "
                     "everything. If it is new, its log may say that it was "
-                    "started with a wrong id or address.")
+                    "started with a wrong id or address, or with a program of "
+                    "other types.")
         .about({y.id});
     else if (y.match_index && behind >= many_entries && y.state != "snapshot")
       to.add("member_behind", info,
