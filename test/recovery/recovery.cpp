@@ -162,7 +162,7 @@ TEST_CASE("a new cluster begins above all earlier ones") {
         != std::string::npos);
   cfg.known = {};
   cfg.now = {};
-  CHECK(!first_entry(cfg));
+  CHECK(first_entry(cfg).error().text.ends_with("Correct it"));
 }
 
 TEST_CASE("a new cluster names the messages that only one group has") {

@@ -58,7 +58,7 @@ bool backup_stream::is_over() {
 
 backup_service::backup_service(settings cfg)
   : cfg_(std::move(cfg)),
-    report_{.schedule = cfg_.schedule, .started = time_of_day()} {
+    report_{.schedule = cfg_.schedule} {
   if (!cfg_.schedule.directory.empty())
     thread_ = std::thread{[this] { follow_schedule(); }};
 }
@@ -114,6 +114,8 @@ backup_report backup_service::report() const {
   std::lock_guard guard{mutex_};
   auto result = report_;
   result.now = time_of_day();
+  // The time of day may have been corrected since.
+  result.started = result.now - (std::chrono::steady_clock::now() - started_);
   return result;
 }
 

@@ -93,6 +93,8 @@ private:
   settings cfg_;
   mutable std::mutex mutex_;
   backup_report report_;
+  std::chrono::steady_clock::time_point started_
+    = std::chrono::steady_clock::now();
   std::list<std::pair<std::shared_ptr<backup_stream>, std::future<void>>>
     streams_;
   std::atomic<bool> has_ended_{false};

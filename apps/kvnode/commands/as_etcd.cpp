@@ -67,10 +67,11 @@ void write_automatic(const std::string& path, raft::tls_purpose purpose,
                      const std::vector<server_url>& urls) {
   std::vector<std::string> hosts;
   std::ranges::transform(urls, std::back_inserter(hosts), &server_url::host);
-  raft::wall_time now{std::chrono::system_clock::now()};
+  // They prove nothing, so they need not depend on a clock, which may be wrong at a start.
+  using namespace std::chrono_literals;
+  std::chrono::sys_days end{2200y / 1 / 1};
   auto made = raft::automatic_certificate(purpose, hosts,
-                                          {now - std::chrono::days(1),
-                                           now + std::chrono::days(3650)})
+                                          {raft::wall_time{}, end})
                 .value();
   write_for_member(path + ".key", made.key);
   write_for_member(path + "-ca.crt", made.authority);

@@ -112,6 +112,11 @@ raft::tls_texts read_authority(const std::string& name) {
       fmt::format("{0}.crt has expired. To begin with another authority, move "
                   "it and {0}.key away",
                   name)};
+  if (X509_cmp_current_time(X509_get0_notBefore(chain.front().get())) > 0)
+    throw std::runtime_error{
+      fmt::format("{0}.crt is not valid yet. If the clock of this machine is "
+                  "right, move it and {0}.key away",
+                  name)};
   return {certificate, *secret};
 }
 

@@ -36,7 +36,7 @@ bool rebuild_turn::has_come(const caf::raft::status& member,
     since_.reset();
     return false;
   }
-  since_ = since_.value_or(now);
+  since_ = std::min(since_.value_or(now), now);
   if (std::chrono::abs(now - noted_at_) >= member.symptoms.election_timeout) {
     noted_at_ = now;
     committed_ = std::exchange(noted_, member.commit_index);

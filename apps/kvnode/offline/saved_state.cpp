@@ -84,26 +84,40 @@ struct time_search {
   bool has_gap = false;
   /// A leader has dated a command after `until`.
   bool has_passed = false;
-  /// The last command after that one which a leader has dated up to `until`.
+  /// The latest time since `last`, by any clock.
+  raft::wall_time latest = reached;
+  /// The last place that is dated up to `until`, although its clock has gone back.
   raft::index_t last_after_jump{};
 
   /// For a base that no log leads to.
   void add(const archive::file& base) {
     has_gap = true;
     if (base.time <= until && !has_passed)
-      *this = {until, base.index, base.time};
+      add_archived(base.index, base.time);
   }
 
   void add(const archive::timed_entry& x) {
     if (x.time > until) {
       has_passed = has_passed || x.has_leaders_time;
+      latest = std::max(latest, x.time);
       if (!later && !has_gap)
         later = x;
-    } else if (!has_passed) {
-      *this = {until, x.entry.index(), x.time};
-    } else if (x.has_leaders_time) {
+    } else if (!x.has_leaders_time) {
+      if (!has_passed)
+        add_archived(x.entry.index(), x.time);
+    } else if (has_passed) {
       last_after_jump = x.entry.index();
+    } else {
+      *this = {until, x.entry.index(), x.time};
     }
+  }
+
+  /// Nothing is archived before what precedes it, unless a clock is wrong.
+  void add_archived(raft::index_t index, raft::wall_time time) {
+    if (time < latest)
+      last_after_jump = index;
+    else
+      *this = {until, index, time};
   }
 };
 
@@ -126,7 +140,7 @@ raft::index_t revision_at(const archived_cluster& from, raft::wall_time until,
     not_covered(
       from,
       fmt::format(
-        "a clock has jumped, so the log passes that time more than once. "
+        "a clock has jumped, so the log does not tell when that time was. "
         "Choose a revision from --until {} to --until {}",
         std::max(found.last, first.index).value, found.last_after_jump.value));
   if (found.reached == raft::wall_time{})

@@ -76,6 +76,16 @@ TEST_CASE("two damaged members never leave within two election timeouts") {
           > 2 * std::max<timespan>(1s, other));
 }
 
+TEST_CASE("a damaged member does not wait for a clock that was ahead") {
+  auto member = healthy(2);
+  kvnode::rebuild_turn turn;
+  turn.has_come(member, wall_time{24h});
+  timespan now = 0s;
+  while (now < 60s && !turn.has_come(member, wall_time{now}))
+    now += 50ms;
+  CHECK(now <= 24s);
+}
+
 TEST_CASE("a damaged leader stays while the disk of a follower hangs") {
   auto leader = healthy(1);
   leader.peers = {{server_id{2}, {}, {}, "replicate"},

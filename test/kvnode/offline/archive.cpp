@@ -321,6 +321,35 @@ TEST_CASE_FIXTURE(archived_member,
   CHECK(text(keys_at(start + 25s)) == Contains{"from --until 3 to --until 7"});
 }
 
+TEST_CASE_FIXTURE(archived_member,
+                  "a time is refused if the archiver's clock has gone back") {
+  now = start + 10s;
+  put_each("a");
+  SUBCASE("after it has archived a later entry") {
+    now = start + 30s;
+    put_each("b");
+    now = start + 15s;
+    put_each("c");
+  }
+  SUBCASE("before it has archived one") {
+    now = start - 1h;
+    put_each("bc");
+  }
+  SUBCASE("and it has written a base after a gap") {
+    put("b");
+    put("c");
+    oldest = last() + 1;
+    now = start - 1h;
+    archive();
+  }
+  now = start + 40s;
+  put_each("d");
+  now = start + 60s;
+  put_each("e");
+  CHECK(text(keys_at(start + 20s)) == Contains{"from --until 2 to --until 4"});
+  CHECK(keys_at(start + 50s) == "abcd");
+}
+
 TEST_CASE_FIXTURE(archived_member, "skipped entries are archived empty") {
   restart({{term, index_t{3}}});
   put_each("abc");

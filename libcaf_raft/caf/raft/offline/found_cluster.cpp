@@ -94,7 +94,12 @@ std::string doubts_among(const std::vector<first_state>& states) {
 
 result_of<entry_id> first_entry(const first_member& cfg) {
   using namespace std::chrono;
-  auto age = std::max(cfg.now - sys_days{2020y / 1 / 1}, timespan{});
+  constexpr sys_days epoch{2020y / 1 / 1};
+  if (cfg.now < epoch)
+    return failure{errc::invalid_argument,
+                   "the first revision follows from the time, and the clock of "
+                   "this machine shows a year before 2020. Correct it"};
+  timespan age = cfg.now - epoch;
   entry_id result{std::max(term_t(age / 1s), cfg.known.term + 1),
                   index_t(age / cfg.time_per_entry)};
   if (result.index > cfg.known.index)
