@@ -109,15 +109,6 @@ TEST_CASE("a remote client stays with the cluster that has answered first") {
         != std::string::npos);
 }
 
-TEST_CASE("a remote client does not choose a cluster that has no leader") {
-  remote_client_fixture it;
-  it.answer(it.second, 9, 0, 8);
-  it.answer(it.first, 2, 1);
-  CHECK(it.leaders() == std::vector<uint64_t>{1});
-  it.answer(it.second, 9, 5, 8);
-  CHECK(it.leaders().empty());
-}
-
 TEST_CASE("a remote client uses members with 0.3.0, which name no cluster") {
   remote_client_fixture it;
   it.answer(it.first, 2, 1);

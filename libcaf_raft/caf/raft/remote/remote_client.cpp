@@ -480,7 +480,7 @@ private:
         on_failed_probe(from, x);
       return requests_.seen(address, {}, now(self_));
     }
-    if (from.is_foreign || !belongs_to_us(x)) {
+    if (from.is_foreign || !belongs_to_us(x.cluster)) {
       if (!std::exchange(from.is_foreign, true))
         from.problem = fmt::format(
           "belongs to another cluster, {}, and this client stays with {}",
@@ -499,9 +499,6 @@ private:
       return;
     auto time = now(self_);
     requests_.seen(address, x, time);
-    // Its term may be that of another cluster, but its list may lead us to a leader.
-    if (x.cluster && !group_.cluster->load())
-      return know_members(address, x.content);
     // A member that is behind would bring back a former leader and former members.
     if (term_t{x.term} < term_)
       return;
@@ -524,14 +521,11 @@ private:
     answer_questions();
   }
 
-  /// The first member with a leader decides which cluster is ours. One without may be all
-  /// that is left of a former cluster.
-  bool belongs_to_us(const remote_answer& probe) const {
-    cluster_id none;
-    if (probe.leader != 0)
-      group_.cluster->compare_exchange_strong(none, probe.cluster);
-    auto ours = group_.cluster->load();
-    return !probe.cluster || !ours || ours == probe.cluster;
+  /// The first member that names its cluster decides which one is ours.
+  bool belongs_to_us(cluster_id theirs) const {
+    cluster_id ours;
+    return !theirs || group_.cluster->compare_exchange_strong(ours, theirs)
+           || ours == theirs;
   }
 
   void check_group(endpoint& from, group_id theirs) {
