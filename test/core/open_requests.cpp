@@ -53,6 +53,16 @@ TEST_CASE("a command whose entry was replaced fails as not done, §3.5") {
                    {2, errc::no_leader, at(5, 2), ""}});
 }
 
+TEST_CASE("a command fails as soon as a later term is applied before it") {
+  requests_fixture x;
+  x.appended_command(1, at(9, 2));
+  x.open.role_ended();
+  x.appended_command(2, at(5, 3));
+  CHECK(x.apply({at(3, 2)}).empty());
+  CHECK(x.apply({at(4, 3)}) == endings{{1, errc::no_leader, at(9, 2), ""}});
+  CHECK(x.apply({at(5, 3)}) == endings{{2, errc::none, at(5, 3), "5@3"}});
+}
+
 TEST_CASE("an appended command stays open when the role ends") {
   requests_fixture x;
   x.appended_command(1, at(4, 2));

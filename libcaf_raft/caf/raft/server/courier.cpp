@@ -21,12 +21,17 @@ constexpr timespan longest_retry_pause = std::chrono::seconds(1);
 /// Messages count as stalled when no trip has succeeded for this many election timeouts.
 constexpr int timeouts_until_stalled = 3;
 
-/// A message or its answer may need longer than a request timeout on a slow link. So the
-/// time for the receiver is doubled whenever it was too short, up to this factor.
-constexpr int most_patience = 256;
-
 timespan usual_patience(const settings& cfg) {
-  return std::min(cfg.request_timeout, longest_wait / most_patience);
+  return std::min(cfg.request_timeout, longest_wait / 8);
+}
+
+/// A message or its answer may need longer than a request timeout on a slow link. So the
+/// time for the receiver is doubled whenever it was too short, up to this limit.
+timespan most_patience(const in_machine::outgoing_message& x,
+                       const settings& cfg) {
+  constexpr size_t bytes_per_second = 2 << 10;
+  auto size = x.command.size() + (x.on_answer ? cfg.max_command_bytes : 0);
+  return usual_patience(cfg) + std::chrono::seconds(size / bytes_per_second);
 }
 
 /// Several notices of one kind are named by their whole types (`name_by_types`).
@@ -299,8 +304,9 @@ void courier::note_receipt(trip& x, outcome& result) {
                                           : reason_in(result);
   if (place == 0 && result.code == errc::outcome_unknown
       && now_ - x.begun >= x.patience / 2)
-    trouble_of(x).patience = std::min(2 * x.patience,
-                                      most_patience * usual_patience(env_.cfg));
+    trouble_of(x).patience
+      = std::min(2 * x.patience,
+                 most_patience(x.batch.messages.front().content, env_.cfg));
   if (place == 0 && result.code == errc::too_large)
     trouble_of(x).too_large = x.batch.messages.front().position;
   if (--x.open == 0)

@@ -160,6 +160,8 @@ void open_requests::appended(request_id id, errc code, entry_id entry) {
     // The entry was applied here before we knew that it is ours, so the state
     // machine's answer is lost.
     finish(*i, errc::outcome_unknown).entry = entry;
+  } else if (i && entry.term < applied_term_) {
+    finish(*i, errc::no_leader).entry = entry;
   } else if (i) {
     (*i)->entry = entry;
     take_payload(**i);
@@ -250,6 +252,8 @@ void open_requests::applied(index_t last, std::vector<applied_answer> answers) {
   applied_ = last;
   window_.done(last, now_);
   finish_applied(answers);
+  if (!answers.empty() && answers.back().entry.term > applied_term_)
+    finish_overtaken(answers.back().entry.term);
   releases_.forget_up_to(last);
   run_reads();
   settle_control_requests();
@@ -273,6 +277,15 @@ void open_requests::finish_applied(std::vector<applied_answer>& answers) {
       end.entry = there->original.index ? there->original : entry;
     }
   }
+}
+
+/// Terms never fall within a log, so no entry of an earlier term can follow one that is
+/// committed. An idle group would never reach the indexes of such commands.
+void open_requests::finish_overtaken(term_t applied) {
+  applied_term_ = applied;
+  for (auto next = appended_.begin(); next != appended_.end();)
+    if (auto i = next++; i->entry.term < applied)
+      finish(i, errc::no_leader);
 }
 
 // -- deadlines ----------------------------------------------------------------

@@ -114,9 +114,9 @@ struct ended_request {
 ///   without an answer were not appended, and wait again;
 /// - *accepted*, as an entry with a known id. When the state machine here has
 ///   applied that index, the command is done if the entry there has that term.
-///   If it has another term, the command will never be executed, and ends as
-///   `no_leader` (log matching, §3.5). If its time is up before, or if a
-///   snapshot skips the entry, it ends as `outcome_unknown`.
+///   If it has another term, or an earlier entry has a later term, the command will
+///   never be executed, and ends as `no_leader` (log matching, §3.5). If its time is
+///   up before, or if a snapshot skips the entry, it ends as `outcome_unknown`.
 ///
 /// Changes and transfers have the same stages, and only end differently. A
 /// change is *confirmed* when its entry is committed, and done when no joint
@@ -368,6 +368,7 @@ private:
   request_list& queue_for(const new_request& x);
   void place_returned();
   void finish_applied(std::vector<applied_answer>& answers);
+  void finish_overtaken(term_t applied);
   time_point refuse_at(const request_list& queue) const;
 
   // -- all that is sent once --------------------------------------------------
@@ -420,6 +421,8 @@ private:
   /// snapshot has skipped.
   index_t applied_;
   index_t skipped_;
+  /// That of the last entry that the state machine has answered.
+  term_t applied_term_;
 
   // -- commands ---------------------------------------------------------------
 
