@@ -1,5 +1,6 @@
 #include "caf/raft/explain.hpp"
 
+#include "caf/raft/core/lag_watch.hpp"
 #include "caf/raft/data/release.hpp"
 #include "core/fixture.hpp"
 
@@ -116,6 +117,12 @@ TEST_CASE("a member that cannot take part says what it waits for") {
   REQUIRE(found.size() == 1);
   CHECK(found[0].level == log_level::error);
   CHECK(found[0].text.find(x.waiting_for) != std::string::npos);
+}
+
+TEST_CASE("a member that is far behind names the likely causes") {
+  auto x = healthy();
+  x.waiting_for = core::far_behind_text;
+  CHECK(explain(x).at(0).advice.find("network") != std::string::npos);
 }
 
 TEST_CASE("a member without a cluster names the nodes that it cannot reach") {

@@ -1,5 +1,6 @@
 #include "caf/raft/explain.hpp"
 
+#include "caf/raft/core/lag_watch.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
 #include "caf/raft/data/renewal.hpp"
@@ -206,6 +207,10 @@ void outside(const status& x, findings& to) {
            "This member stores the log, but does not apply it: {}.",
            x.machine_version.problem)
       .advise("Until then, send requests to another member.");
+  else if (x.waiting_for == core::far_behind_text && !x.symptoms.is_loading)
+    to.add("starting", info, "This member cannot serve yet: {}.", x.waiting_for)
+      .advise("If that lasts, its disk or the network to it is too slow for "
+              "the writes.");
   else if (!x.waiting_for.empty())
     to.add(x.symptoms.is_loading ? "loading_snapshot" : "starting", info,
            "This member cannot serve yet: {}.", x.waiting_for);

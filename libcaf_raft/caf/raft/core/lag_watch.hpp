@@ -7,6 +7,10 @@
 
 namespace caf::raft::core {
 
+/// What the status of a follower says if it lags.
+inline constexpr const char* far_behind_text
+  = "it is far behind the leader, and is catching up";
+
 /// Measures how long a follower needs to get and apply an entry that it knows to be
 /// committed. A read there takes as long, however steadily the follower advances. This is only
 /// for people.

@@ -130,7 +130,7 @@ void server_state::add_lag(status& to) const {
       || to.symptoms.is_machine_stuck)
     return;
   if (lag > 3 * timeout)
-    to.waiting_for = "it is far behind the leader, and is catching up";
+    to.waiting_for = core::far_behind_text;
   else if (lag_.lag(to.applied_index, now_) > 3 * timeout)
     to.waiting_for = "its state machine is far behind the log";
 }
