@@ -38,9 +38,8 @@ std::optional<raft::finding> backup_finding(const backup_report& from) {
       "The regular backups of this member fail: " + from.problem + ".",
       "A backup needs a leader, and free space in the directory "
         + schedule.directory + ". The member tries again by itself."};
-  auto since = from.newest && from.newest->time <= from.now
-                 ? std::max(from.started, from.newest->time)
-                 : from.started;
+  auto since = std::max(from.started,
+                        from.newest ? from.newest->time : raft::wall_time{});
   if (schedule.directory.empty()
       || from.now - since <= schedule.every + time_for_backup)
     return std::nullopt;

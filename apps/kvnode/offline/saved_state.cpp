@@ -84,40 +84,46 @@ struct time_search {
   bool has_gap = false;
   /// A leader has dated a command after `until`.
   bool has_passed = false;
-  /// The latest time since `last`, by any clock.
-  raft::wall_time latest = reached;
-  /// The last place that is dated up to `until`, although its clock has gone back.
+  /// The last place that is dated up to `until`, although a clock has gone back.
   raft::index_t last_after_jump{};
+  /// With right clocks, no further entry is dated before this by a leader, or by its archiving.
+  raft::wall_time least_appended{};
+  raft::wall_time least_archived{};
 
-  /// For a base that no log leads to.
+  /// For a base that no log leads to. Later entries may be archived before it is finished.
   void add(const archive::file& base) {
     has_gap = true;
-    if (base.time <= until && !has_passed)
-      add_archived(base.index, base.time);
+    if (base.time > until || has_passed)
+      return;
+    if (base.time < least_archived)
+      last_after_jump = base.index;
+    else
+      reach(base.index, base.time);
   }
 
   void add(const archive::timed_entry& x) {
+    auto least = x.has_leaders_time ? least_appended : least_archived;
     if (x.time > until) {
       has_passed = has_passed || x.has_leaders_time;
-      latest = std::max(latest, x.time);
+      least_archived = std::max(least_archived, x.time);
       if (!later && !has_gap)
         later = x;
-    } else if (!x.has_leaders_time) {
-      if (!has_passed)
-        add_archived(x.entry.index(), x.time);
-    } else if (has_passed) {
+    } else if (!has_passed && x.time >= least) {
+      reach(x.entry.index(), x.time);
+      least_archived = x.time;
+      if (x.has_leaders_time)
+        least_appended = x.time;
+    } else if (!has_passed || x.has_leaders_time) {
       last_after_jump = x.entry.index();
-    } else {
-      *this = {until, x.entry.index(), x.time};
     }
   }
 
-  /// Nothing is archived before what precedes it, unless a clock is wrong.
-  void add_archived(raft::index_t index, raft::wall_time time) {
-    if (time < latest)
-      last_after_jump = index;
-    else
-      *this = {until, index, time};
+  void reach(raft::index_t index, raft::wall_time time) {
+    last = index;
+    reached = time;
+    later.reset();
+    has_gap = false;
+    last_after_jump = {};
   }
 };
 

@@ -350,6 +350,25 @@ TEST_CASE_FIXTURE(archived_member,
   CHECK(keys_at(start + 50s) == "abcd");
 }
 
+TEST_CASE_FIXTURE(archived_member,
+                  "a time is refused if the leader's clock has gone back") {
+  for (auto after : {10s, -900s, 40s, 60s}) {
+    tell_time(start + after);
+    put_each("a");
+  }
+  CHECK(text(keys_at(start + 20s)) == Contains{"from --until 3 to --until 5"});
+  CHECK(keys_at(start + 50s) == "a");
+}
+
+TEST_CASE_FIXTURE(archived_member,
+                  "an entry may be archived before its base is finished") {
+  now = start - 1s;
+  put_each("a");
+  now = start + 20s;
+  put_each("b");
+  CHECK(keys_at(start + 10s) == "a");
+}
+
 TEST_CASE_FIXTURE(archived_member, "skipped entries are archived empty") {
   restart({{term, index_t{3}}});
   put_each("abc");

@@ -22,16 +22,16 @@ constexpr timespan longest_retry_pause = std::chrono::seconds(1);
 constexpr int timeouts_until_stalled = 3;
 
 timespan usual_patience(const settings& cfg) {
-  return std::min(cfg.request_timeout, longest_wait / 8);
+  return std::min(cfg.request_timeout, longest_wait / 16);
 }
 
-/// A message or its answer may need longer than a request timeout on a slow link. So the
-/// time for the receiver is doubled whenever it was too short, up to this limit.
+/// A slow link or a slow receiver may need longer than a request timeout. So the time for
+/// the receiver is doubled whenever it was too short, up to this limit.
 timespan most_patience(const in_machine::outgoing_message& x,
                        const settings& cfg) {
   constexpr size_t bytes_per_second = 2 << 10;
-  auto size = x.command.size() + (x.on_answer ? cfg.max_command_bytes : 0);
-  return usual_patience(cfg) + std::chrono::seconds(size / bytes_per_second);
+  return 8 * usual_patience(cfg)
+         + std::chrono::seconds(x.command.size() / bytes_per_second);
 }
 
 /// Several notices of one kind are named by their whole types (`name_by_types`).
