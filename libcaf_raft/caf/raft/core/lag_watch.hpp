@@ -7,7 +7,7 @@
 
 namespace caf::raft::core {
 
-/// What the status of a follower says if it lags.
+/// The text in `status::waiting_for` of a follower that lags.
 inline constexpr const char* far_behind_text
   = "it is far behind the leader, and is catching up";
 

@@ -30,9 +30,9 @@ const char* name_of(const message& msg);
 /// without a result are sent again.
 lane lane_of(const message& msg);
 
-/// When nobody waits any longer for a message that is sent now, so that a slow link
-/// need not carry it. Without this, commands would queue up faster than they pass:
-/// each one whose time is up makes room for another (`command_window`).
+/// Returns when a connection may drop this message from its queue. Only commands expire.
+/// Each command whose time is up makes room for another (`command_window`), so the queue
+/// of a slow link would otherwise grow without a limit.
 time_point expiry_of(const message& msg, time_point now);
 
 /// Whether a message has this name.
