@@ -263,7 +263,7 @@ TEST_CASE("a follower that is far behind says so until it has caught up") {
     auto text = client.take<status_report>().at(0).value.waiting_for;
     CAPTURE(next.value);
     CHECK(text.starts_with("it is far behind")
-          == (next.value == 8 || next.value == 9));
+          == (next.value >= 7 && next.value <= 9));
   }
 }
 
