@@ -186,6 +186,25 @@ TEST_CASE("a follower says that it is far behind, whatever holds it up") {
     sim.run_for(5s);
     CHECK(sim.status_at(slow).waiting_for.starts_with("it is far behind"));
   }
+  SUBCASE("it has just returned from a partition") {
+    for (auto id : sim.ids()) {
+      sim.network().cut(id, slow);
+      sim.network().cut(slow, id);
+    }
+    sim.submit(leader, one, request_kind::command,
+               to_bytes("put a " + std::string(256 << 10, 'x')), 5s,
+               [](const outcome&) {});
+    sim.run_for(20s);
+    sim.network().mend_all();
+    sim.network().limit_rate(leader, slow, 64 << 10);
+    auto is_back = [&] {
+      auto x = sim.status_at(slow);
+      return x.leader && !x.symptoms.is_leader_unreachable;
+    };
+    for (int i = 0; i < 100 && !is_back(); ++i)
+      sim.run_for(100ms);
+    CHECK(sim.status_at(slow).waiting_for.starts_with("it is far behind"));
+  }
   SUBCASE("it applies nothing") {
     sim.crash(slow, crash_kind::process);
     sim.start(slow);
@@ -197,6 +216,37 @@ TEST_CASE("a follower says that it is far behind, whatever holds it up") {
   }
   sim.run_for(10s);
   CHECK(sim.status_at(slow).waiting_for == "");
+}
+
+TEST_CASE("members say whose clock differs, until it is corrected") {
+  asked_cluster sim{seeded(5)};
+  sim.start_all();
+  auto leader = sim.await_leader();
+  server_id wrong{leader.value % 3 + 1};
+  auto said_by = [&](server_id id) {
+    sim.run_for(4s);
+    std::vector<std::string> result;
+    for (auto& x : sim.explanation_of(id))
+      result.push_back(x.text);
+    return result;
+  };
+  // A late answer shows nothing about the clock.
+  sim.pause(wrong);
+  sim.run_for(5s);
+  sim.resume(wrong);
+  sim.run_for(100ms);
+  for (auto& x : sim.explanation_of(leader))
+    CHECK(x.code != "clocks_differ");
+  sim.move_date(wrong, -5500ms);
+  CHECK(said_by(leader)
+        == std::vector{"The clock of member " + to_string(wrong)
+                       + " is 5 s behind the clock of this member."});
+  CHECK(said_by(wrong).size() == 2);
+  sim.move_date(wrong, 3h + 1min);
+  CHECK(said_by(leader).at(0).find("3 hours ahead") != std::string::npos);
+  sim.move_date(wrong, 5500ms - 3h - 1min);
+  CHECK(said_by(leader).empty());
+  CHECK(said_by(wrong).empty());
 }
 
 TEST_CASE("a member without a cluster names whom it cannot reach") {

@@ -47,9 +47,12 @@ struct connection_status {
   /// Set if the member did not answer at the address that it announces, but then did at
   /// `address`: the announced one and the error, for people.
   std::string address_problem{};
+  /// By how many whole seconds the member's clock is certainly ahead of ours; negative if it
+  /// is behind. Measured every 3 s. Zero without a connection, and for members with 0.3.0.
+  timespan clock_offset{};
 
   CAF_RAFT_ALL_MEMBERS(id, address, connected, problem, tls_problem, version,
-                       traffic, address_problem)
+                       traffic, address_problem, clock_offset)
 };
 
 /// A snapshot that the leader sends to another member.

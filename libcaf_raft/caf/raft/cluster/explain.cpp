@@ -1,5 +1,6 @@
 #include "caf/raft/explain.hpp"
 
+#include "caf/raft/cluster/clock_offset.hpp"
 #include "caf/raft/core/lag_watch.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
@@ -302,6 +303,16 @@ void announced_addresses(const status& x, findings& to) {
              y.id.value, y.address_problem, y.address)
         .advise("Correct the address in that member's own list, or open the "
                 "network to it. Then restart that member.")
+        .about({y.id});
+}
+
+void clocks(const status& x, findings& to) {
+  for (auto& y : x.symptoms.connections)
+    if (y.clock_offset != timespan{})
+      to.add("clocks_differ", warning,
+             "The clock of member {} is {} the clock of this member.",
+             y.id.value, text_of_offset(y.clock_offset))
+        .advise("Synchronize the clocks of all machines.")
         .about({y.id});
 }
 
@@ -646,6 +657,7 @@ void member(const status& x, findings& to) {
   outbox(x, to);
   encryption(x, to);
   announced_addresses(x, to);
+  clocks(x, to);
   member_list(x, to);
 }
 

@@ -259,6 +259,11 @@ struct link_up {
   std::string tls_problem{};
 };
 
+/// The `connection_status::clock_offset` of an outgoing connection has changed.
+struct clock_compared {
+  timespan offset{};
+};
+
 /// An outgoing connection was lost or could not be made.
 struct link_down {
   std::string reason;
@@ -281,8 +286,8 @@ struct new_hello {
 /// the peer tries again at once.
 struct peer_seen {};
 
-using peer_actor = receiver_of<send_frame, drop_group, link_up, link_down,
-                               new_hello, peer_seen, wake, stop>;
+using peer_actor = receiver_of<send_frame, drop_group, link_up, clock_compared,
+                               link_down, new_hello, peer_seen, wake, stop>;
 
 using peer_table = std::map<server_id, peer_actor>;
 
@@ -473,6 +478,13 @@ struct peer_link_changed {
   bool is_web_server = false;
 };
 
+/// A peer passes on `clock_compared`.
+struct peer_clock_changed {
+  server_id id;
+  peer_actor peer;
+  timespan offset{};
+};
+
 /// A group has started on this node.
 struct add_group {
   group_id group;
@@ -534,12 +546,11 @@ struct drain_node {
   std::function<void()> done{};
 };
 
-using node_actor
-  = receiver_of<hello_received, node_message_received, incoming_closed,
-                peer_link_changed, add_group, remove_group, drop_group,
-                configuration_known, report_connections, cluster_bootstrapped,
-                founding_stored, listening, node_heartbeat_due,
-                leadership_known, drain_node, use_relay, wake, stop>;
+using node_actor = receiver_of<
+  hello_received, node_message_received, incoming_closed, peer_link_changed,
+  peer_clock_changed, add_group, remove_group, drop_group, configuration_known,
+  report_connections, cluster_bootstrapped, founding_stored, listening,
+  node_heartbeat_due, leadership_known, drain_node, use_relay, wake, stop>;
 
 /// To the acceptor: accepts connections for a node at this address instead of
 /// the previous one.

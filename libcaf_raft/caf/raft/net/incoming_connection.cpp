@@ -1,6 +1,7 @@
 #include "caf/raft/net/incoming_connection.hpp"
 
 #include "caf/raft/wire/codec.hpp"
+#include "caf/raft/wire/dated_mark.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -126,7 +127,7 @@ void incoming_connection::on_frame(const wire::received_frame& frame) {
   if (frame.type == wire::frame_type::mark)
     return stream_.outstanding() > max_unread_reports
              ? close("the peer is not reading")
-             : stream_.out(wire::make_frame(frame.type, frame.number()));
+             : stream_.out(wire::answer_to_mark(frame));
   auto msg = wire::decode_group(from_, frame.body, frame.owner);
   return msg ? on_message(*msg) : malformed(msg.error().text);
 }

@@ -1,6 +1,8 @@
 #include "caf/raft/net/outgoing_connection.hpp"
 
+#include "caf/raft/cluster/clock_offset.hpp"
 #include "caf/raft/wire/codec.hpp"
+#include "caf/raft/wire/dated_mark.hpp"
 
 #include <fmt/format.h>
 
@@ -14,7 +16,8 @@ namespace {
 
 constexpr size_t kibibyte = 1 << 10;
 
-/// A mark that the window does not know of. It only asks whether the other side reads.
+/// A mark that the window does not know of. It asks whether the other side reads, and for
+/// its date.
 constexpr uint64_t probe_position = UINT64_MAX;
 
 std::string refusal_text(const refusal& error) {
@@ -98,7 +101,7 @@ void outgoing_connection::on_frame(const wire::received_frame& frame) {
       && ((is_up() && frame.number() == probe_position)
           || lanes_.window().reported(frame.number(), now(self_)))) {
     unanswered_probes_ = 0;
-    return;
+    return compare_clocks(frame);
   }
   auto unexpected = "unexpected message: expected an answer to the hello";
   if (frame.type != wire::frame_type::node)
@@ -112,6 +115,16 @@ void outgoing_connection::on_frame(const wire::received_frame& frame) {
     on_welcome(*answer);
   else
     close(unexpected);
+}
+
+void outgoing_connection::compare_clocks(const wire::received_frame& mark) {
+  auto dates = wire::dates_in(mark);
+  if (!dates)
+    return;
+  auto offset = clock_offset(dates->of_sender, dates->of_receiver,
+                             std::chrono::system_clock::now());
+  if (std::exchange(clock_offset_, offset) != offset)
+    post(self_, owner_, clock_compared{offset});
 }
 
 void outgoing_connection::on_welcome(const welcome& msg) {
@@ -164,7 +177,8 @@ void outgoing_connection::watch_progress() {
     return close(fmt::format("peer is not reading: {} KiB queued",
                              (waiting() + stream_.outstanding()) / kibibyte));
   ++unanswered_probes_;
-  stream_.out(wire::make_frame(wire::frame_type::mark, probe_position));
+  stream_.out(
+    wire::make_dated_mark(probe_position, std::chrono::system_clock::now()));
   wake_at(self_, now(self_) + patience, wake{patience_timer});
 }
 

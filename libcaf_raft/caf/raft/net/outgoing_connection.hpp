@@ -29,7 +29,7 @@ class outgoing_connection {
 public:
   /// @param me    The first message; `me.to` is the member that we expect
   ///              there.
-  /// @param owner Receives `link_up` and `link_down`, `link_down` last.
+  /// @param owner Receives `link_up`, `clock_compared` and, last, `link_down`.
   outgoing_connection(scheduled_actor* self, secure_stream& stream, hello me,
                       peer_actor owner);
 
@@ -84,6 +84,7 @@ private:
   void write_waiting();
   void watch_progress();
   void on_frame(const wire::received_frame& frame);
+  void compare_clocks(const wire::received_frame& mark);
   void on_welcome(const welcome& msg);
   void close(const std::string& reason,
              const std::optional<refusal>& refused = std::nullopt);
@@ -105,6 +106,8 @@ private:
   bool is_web_server_ = false;
   /// How many probes were sent since the last report of any mark.
   unsigned unanswered_probes_ = 0;
+  /// As the owner was told last.
+  timespan clock_offset_{};
 };
 
 } // namespace caf::raft

@@ -71,6 +71,11 @@ void peer_state::on(const link_up& msg) {
                          .tls_problem = msg.tls_problem});
 }
 
+void peer_state::on(clock_compared msg) {
+  if (up_)
+    post(self_, env_.owner, peer_clock_changed{env_.id, me(), msg.offset});
+}
+
 void peer_state::on(const link_down& msg) {
   if (msg.next_is_plain) {
     outdated_ = false;

@@ -25,7 +25,7 @@ public:
     std::string address;
     /// The hello that we send.
     hello me;
-    /// Receives `peer_link_changed`.
+    /// Receives `peer_link_changed` and `peer_clock_changed`.
     node_actor owner;
     std::shared_ptr<transport> net;
     uint64_t seed = 0;
@@ -40,6 +40,7 @@ public:
   void on(const send_frame& msg);
   void on(const drop_group& msg);
   void on(const link_up& msg);
+  void on(clock_compared msg);
   void on(const link_down& msg);
   void on(const new_hello& msg);
   void on(peer_seen);

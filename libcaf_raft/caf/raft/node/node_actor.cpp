@@ -1,5 +1,6 @@
 #include "caf/raft/node/node_actor.hpp"
 
+#include "caf/raft/cluster/clock_offset.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/wire/frame.hpp"
 
@@ -192,6 +193,14 @@ void node_state::on(const peer_link_changed& msg) {
     send_initial_configuration(msg.remote);
   }
   close_replaced();
+}
+
+void node_state::on(const peer_clock_changed& msg) {
+  if (peers_.on(msg))
+    say(log_level::warning, "clock of " + to_string(msg.id),
+        fmt::format("the clock of {} is {} the clock of this machine. "
+                    "Synchronize the clocks",
+                    describe(msg.id), text_of_offset(msg.offset)));
 }
 
 /// @param lost Whether there was a connection before.

@@ -89,6 +89,7 @@ public:
   void on(const hello_received& msg);
   void on(const incoming_closed& msg);
   void on(const peer_link_changed& msg);
+  void on(const peer_clock_changed& msg);
   void on(const raft::add_group& msg);
   void on(const remove_group& msg);
   void on(const drop_group& msg);

@@ -211,12 +211,20 @@ bool node_peers::on(const peer_link_changed& msg) {
   if (auto at = announced_.find(msg.id); at != announced_.end())
     at->second.follow(msg, x.link.connected);
   x.link = msg;
+  x.clock_offset = {};
   // Try the address that worked first next time.
   if (auto at = std::ranges::find(x.addresses, msg.address);
       msg.connected && at != x.addresses.end())
     std::rotate(x.addresses.begin(), at, at + 1);
   x.dialled_back = false;
   return true;
+}
+
+bool node_peers::on(const peer_clock_changed& msg) {
+  auto i = peers_.find(msg.id);
+  if (i == peers_.end() || i->second.handle != msg.peer)
+    return false;
+  return std::exchange(i->second.clock_offset, msg.offset) == timespan{};
 }
 
 std::string node_peers::address_problem(server_id id) const {
@@ -257,7 +265,7 @@ std::vector<connection_status> node_peers::describe() const {
     result.push_back({id, x.shown_address(), x.link.connected, x.link.reason,
                       x.link.tls_problem,
                       x.link.connected ? to_string(x.link.release) : "",
-                      *traffic_of(id), address_problem(id)});
+                      *traffic_of(id), address_problem(id), x.clock_offset});
   return result;
 }
 

@@ -85,6 +85,9 @@ public:
   ///          removed.
   bool on(const peer_link_changed& msg);
 
+  /// @returns Whether the clocks have begun to differ.
+  bool on(const peer_clock_changed& msg);
+
   /// The identity of the connected node; `nullopt` without a connection.
   std::optional<member_identity> remote(server_id id) const;
 
@@ -121,6 +124,8 @@ private:
     bool dialled_back = false;
     /// Those of `addresses` that are not outdated; empty if that is unknown.
     address_list present{};
+    /// Zero without a connection.
+    timespan clock_offset{};
 
     /// The address for people to look at.
     const std::string& shown_address() const;
