@@ -14,13 +14,14 @@ constexpr server_id third{3};
 struct sent_control_request : requests_fixture {
   request_id id;
 
-  explicit sent_control_request(open_kind kind, server_id successor = {}) {
+  explicit sent_control_request(open_kind kind, server_id successor = {},
+                                bool wait_for_voters = false) {
     open.leader_is({other, term_t{1}});
     open.add({.kind = kind,
               .client = 1,
               .deadline = deadline,
-              .details = std::make_unique<control_request>(
-                control_request{.successor = successor})});
+              .details = std::make_unique<control_request>(control_request{
+                .wait_for_voters = wait_for_voters, .successor = successor})});
     id = send();
     REQUIRE(id);
   }
@@ -38,7 +39,7 @@ struct sent_control_request : requests_fixture {
   }
 
   void commit(entry_id entry) {
-    open.committed(std::make_shared<configuration>(), {entry});
+    open.committed({entry.index, std::make_shared<configuration>()}, {entry});
   }
 
   errc code() {
@@ -62,6 +63,18 @@ TEST_CASE("a change is done when its entry is committed") {
     CHECK(x.apply({at(1, 1)}).empty());
     x.append_change(at(1, 1));
   }
+  CHECK(x.code() == errc::none);
+}
+
+TEST_CASE("a change without an entry is not judged by outdated members") {
+  sent_control_request x{open_kind::change, {}, true};
+  x.commit(at(1, 1));
+  change_result answer;
+  answer.id = x.id;
+  answer.newest = index_t{5};
+  x.open.decided(answer);
+  CHECK(x.ended().empty());
+  x.commit(at(5, 1));
   CHECK(x.code() == errc::none);
 }
 

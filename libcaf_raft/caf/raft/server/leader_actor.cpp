@@ -342,7 +342,9 @@ void leader_state::tell(const core::read_queue::confirmed_reads& reads,
   // Our server needs only the answer to its newest request.
   const core::requester* newest = nullptr;
   for (auto& x : reads.readers)
-    if (x.member == own.me.id)
+    if (x == reader_for_change)
+      confirm_change(code);
+    else if (x.member == own.me.id)
       newest = &x;
     else
       answer(x);

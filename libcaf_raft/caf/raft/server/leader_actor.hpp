@@ -4,6 +4,7 @@
 #include "caf/raft/core/sleep.hpp"
 #include "caf/raft/server/role_context.hpp"
 
+#include <list>
 #include <optional>
 #include <set>
 
@@ -130,7 +131,11 @@ private:
 
   // -- leader_reconfiguration.cpp ---------------------------------------------
 
+  /// Stands for one of `unconfirmed_changes_` among the reads.
+  static constexpr core::requester reader_for_change{};
+
   void change_members();
+  void confirm_change(errc code);
   entry_id append_members(configuration conf);
 
   // -- leader_handover.cpp ----------------------------------------------------
@@ -148,6 +153,8 @@ private:
   changes changed_{.members = true, .log = true};
   /// The value of `core::is_settled` when the members were last looked at.
   bool is_settled_ = false;
+  /// The answers to changes that leave the members as they are, and their receivers.
+  std::list<std::pair<server_id, change_result>> unconfirmed_changes_;
 
   /// The frame that was encoded last. The next follower usually gets the same
   /// one.

@@ -151,7 +151,7 @@ void server_state::on(const members_known& msg) {
   // The leader that removed them may have ended before it told them.
   if (is_new)
     tell_all_removed();
-  open_.committed(committed_.value, msg.reached);
+  open_.committed(committed_, msg.reached);
   subscriptions_.committed(committed_);
   // The applier reports it later, perhaps after the end of a removed member.
   commit_reached(msg.commit);

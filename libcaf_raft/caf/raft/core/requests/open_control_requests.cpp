@@ -35,8 +35,8 @@ void open_requests::decided(const change_result& msg) {
     end.members = {msg.newest, std::make_shared<configuration>(msg.members)};
     return;
   }
-  i->entry = msg.entry;
   // If nothing had to be appended, the change is already committed.
+  i->entry = msg.entry.index ? msg.entry : entry_id{{}, msg.newest};
   move(i, msg.entry.index ? request_stage::accepted : request_stage::confirmed,
        pending_control_requests_);
   settle(i);
@@ -54,7 +54,7 @@ void open_requests::decided(const transfer_result& msg) {
   }
 }
 
-void open_requests::committed(configuration_ptr newest,
+void open_requests::committed(placed_configuration newest,
                               const std::vector<entry_id>& reached) {
   committed_ = std::move(newest);
   reached_.insert(reached.begin(), reached.end());
@@ -111,10 +111,11 @@ void open_requests::settle_change(iterator i) {
       take_back(i);
     }
   }
-  if (i->stage != request_stage::confirmed || committed_ == nullptr
-      || is_joint(*committed_))
+  if (i->stage != request_stage::confirmed || committed_.value == nullptr
+      || committed_.index < i->entry.index || is_joint(*committed_.value))
     return;
-  if (!i->details->wait_for_voters || has_voters(*committed_, i->details->what))
+  if (!i->details->wait_for_voters
+      || has_voters(*committed_.value, i->details->what))
     finish(i, errc::none);
 }
 

@@ -287,7 +287,7 @@ public:
 
   /// Configurations were committed. They are reported before they are applied.
   /// @param reached The entries of all of them since the last call.
-  void committed(configuration_ptr newest,
+  void committed(placed_configuration newest,
                  const std::vector<entry_id>& reached);
 
   /// These entries may be applied. Some may be ours although the leader has not
@@ -471,7 +471,7 @@ private:
   request_list waiting_control_requests_;
   /// These need not be sent.
   request_list pending_control_requests_;
-  configuration_ptr committed_;
+  placed_configuration committed_;
   /// The configurations that were committed while control requests are open. The answer of
   /// the leader may arrive after the commit.
   std::set<entry_id> reached_;
