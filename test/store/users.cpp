@@ -358,6 +358,14 @@ TEST_CASE("a session lasts at all members for as long as it is used at one") {
     return std::pair{x.status(), x.body()};
   };
   post(members.front(), "user/changepw");
+  SUBCASE("with right clocks") {
+  }
+  SUBCASE("and no longer if the clock of the login is ahead") {
+    cluster.sim.move_date(members.front(), 24h);
+  }
+  SUBCASE("and no longer at a member whose clock is behind") {
+    cluster.sim.move_date(members.back(), -24h);
+  }
   token = token_in(post(members.front(), "authenticate").second);
   cluster.sim.run_for(3min);
   CHECK(post(members.front(), "user/list").first == 200);

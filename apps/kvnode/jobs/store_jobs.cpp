@@ -365,18 +365,21 @@ private:
   } ages_;
 };
 
-/// Renews the sessions that were used at this member. After a failure, the next use of a
-/// session asks again.
+/// Lets sessions age, and renews those that were used at this member. After a failure, the
+/// next use of a session asks again.
 class session_job : public store_job {
 public:
   using store_job::store_job;
 
   void run() {
     const auto& changes = *ctx_.cfg.changes;
-    if (is_busy() || !ctx_.news.has_leader || !changes.needs_users())
+    if (!changes.needs_users())
       return;
-    for (const auto& [hash, end] :
-         changes.users()->take_renewals(sessions_per_round))
+    auto users = changes.users();
+    users->note_time(ctx_.now());
+    if (is_busy() || !ctx_.news.has_leader)
+      return;
+    for (const auto& [hash, end] : users->take_renewals(sessions_per_round))
       send(raft::request_kind::command,
            user_change{.op = user_change::op_t::renew_session,
                        .text = hash,

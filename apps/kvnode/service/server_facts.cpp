@@ -26,8 +26,7 @@ server_facts::find_user(std::string_view token,
           && session->entry > users->revision()
           // A restore loses sessions, and jumps beyond their entries.
           && session->entry > changes->present().compacted);
-  auto renewal = logins.has_fixed_sessions ? 0 : logins.session_seconds();
-  auto found = session ? users->find_session(session->hash, seconds(), renewal)
+  auto found = session ? users->find_session(session->hash, seconds(), logins)
                        : users->find_user(certified_name);
   if (!found)
     return {.is_too_early = is_too_early};
@@ -41,6 +40,14 @@ server_facts::find_user(std::string_view token,
                 .role = found->is_root ? token_role::admin : token_role::write,
                 .hash = hash,
                 .user = found->since.value})};
+}
+
+bool server_facts::use_session(const token_entry* token) const {
+  if (token == nullptr || token->user == 0
+      || token->hash == raft::admin::token_hash{})
+    return true;
+  std::string hash{token->hash.begin(), token->hash.end()};
+  return changes->users()->find_session(hash, seconds(), logins).has_value();
 }
 
 bool server_facts::has_diverged() const {

@@ -88,6 +88,10 @@ struct server_facts final : user_source {
   search_result find_user(std::string_view token,
                           std::string_view certified_name) const override;
 
+  /// Counts a request for the session of a token, if it has one.
+  /// @returns False if that session has ended.
+  bool use_session(const token_entry* token) const;
+
   /// Otherwise everyone may do everything.
   bool needs_token() const {
     return tokens || has_users();

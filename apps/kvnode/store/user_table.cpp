@@ -3,6 +3,7 @@
 #include "kvnode/store/lease_table.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace kvnode {
 
@@ -207,8 +208,8 @@ void user_table::log_in(user& as, const user_change& x) {
          && (own.size() >= max_sessions || own.front()->second.end < x.now);
        own.pop_front())
     sessions_.erase(own.front());
-  if (auto [added, is_new]
-      = sessions_.emplace(x.text, session{std::string{x.name}, x.number});
+  if (auto [added, is_new] = sessions_.emplace(
+        x.text, session{std::string{x.name}, x.number, next_stamp_});
       is_new)
     own.push_back(added);
 }
@@ -218,6 +219,7 @@ void user_table::renew_session(const user_change& x) {
   if (found == sessions_.end())
     return;
   found->second.end = std::max(found->second.end, x.number);
+  found->second.renewed = next_stamp_;
   renewals_.erase(found->first);
   auto& own = users_.at(found->second.user).sessions;
   own.splice(own.end(), own, std::ranges::find(own, found));
@@ -305,17 +307,30 @@ user_table::find_user(std::string_view name) const {
   return identity_of(name);
 }
 
-std::optional<user_identity> user_table::find_session(std::string_view hash,
-                                                      uint64_t now,
-                                                      uint64_t renewal) const {
+std::optional<user_identity>
+user_table::find_session(std::string_view hash, uint64_t now,
+                         const login_settings& cfg) const {
   std::lock_guard guard{mutex_};
   auto found = sessions_.find(hash);
-  if (found == sessions_.end() || found->second.end < now)
+  if (found == sessions_.end())
     return std::nullopt;
-  // Each renewal is an entry, so there are at most eight in that time.
-  if (found->second.end + renewal / 8 < now + renewal)
-    renewals_[found->first] = now + renewal;
-  return identity_of(found->second.user);
+  const auto& x = found->second;
+  auto age = noted_time_ - x.renewed->value_or(noted_time_);
+  if (x.end < now || age > cfg.session_time)
+    return std::nullopt;
+  // Each renewal is an entry, so there are only about eight in the session time.
+  auto lasts = cfg.session_seconds();
+  if (!cfg.has_fixed_sessions
+      && (x.end + lasts / 8 < now + lasts || age > cfg.session_time / 8))
+    renewals_[found->first] = now + lasts;
+  return identity_of(x.user);
+}
+
+void user_table::note_time(raft::time_point now) const {
+  std::lock_guard guard{mutex_};
+  noted_time_ = now;
+  if (next_stamp_.use_count() > 1)
+    *std::exchange(next_stamp_, std::make_shared<stamp>()) = now;
 }
 
 std::map<std::string, uint64_t> user_table::take_renewals(size_t limit) const {

@@ -1,10 +1,12 @@
 #pragma once
 
 #include "kvnode/store/key_rights.hpp"
+#include "kvnode/store/login_settings.hpp"
 
 #include <atomic>
 #include <list>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -67,10 +69,14 @@ public:
 
   std::optional<user_identity> find_user(std::string_view name) const;
 
+  /// A session ends at its date, or when this member has known it for the session time
+  /// without a renewal. So a wrong clock can shorten a session, but not prolong it.
   /// @param now In seconds since 1970.
-  /// @param renewal If not zero, the session is to last about that many seconds from now.
   std::optional<user_identity> find_session(std::string_view hash, uint64_t now,
-                                            uint64_t renewal) const;
+                                            const login_settings& cfg) const;
+
+  /// Lets the sessions age. Call it about once a second.
+  void note_time(raft::time_point now) const;
 
   /// Returns hashes of sessions that were used at this member, with their new ends.
   std::map<std::string, uint64_t> take_renewals(size_t limit) const;
@@ -85,9 +91,14 @@ private:
   template <class T>
   using by_name = std::map<std::string, T, std::less<>>;
 
+  /// The first `note_time` after a change; empty until then. Sessions share it.
+  using stamp = std::optional<raft::time_point>;
+
   struct session {
     std::string user;
     uint64_t end = 0;
+    /// No part of the replicated state.
+    std::shared_ptr<const stamp> renewed;
   };
 
   struct user : account {
@@ -115,8 +126,10 @@ private:
   by_name<user> users_;
   by_name<role> roles_;
   by_name<session> sessions_;
-  /// No part of the replicated state.
+  // No part of the replicated state:
   mutable std::map<std::string, uint64_t> renewals_;
+  mutable raft::time_point noted_time_{};
+  mutable std::shared_ptr<stamp> next_stamp_ = std::make_shared<stamp>();
   /// The results of `rights_of` by the names of the roles, until the next change.
   mutable std::map<decltype(account::roles), std::vector<granted_range>>
     rights_;

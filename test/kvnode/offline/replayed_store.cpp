@@ -57,10 +57,10 @@ TEST_CASE("a new beginning keeps the users, but ends their sessions") {
                                           {enable},
                                           {log_in, "root", "hash", {}, 100}})
     REQUIRE(users.apply(x, index_t{1}) == store_error::none);
-  REQUIRE(users.find_session("hash", 1, 0));
+  REQUIRE(users.find_session("hash", 1, {}));
   replay.begin_anew(version_t{1000});
   CHECK(users.find_user("root"));
-  CHECK(!users.find_session("hash", 1, 0));
+  CHECK(!users.find_session("hash", 1, {}));
 }
 
 TEST_CASE("a new beginning keeps keys and leases, but no revision") {

@@ -48,8 +48,8 @@ public:
     auto content = process.lock()->content;
     facts->member = id;
     facts->logins.password_cost = 4;
-    facts->wall_clock = [&cluster] {
-      return raft::wall_time{cluster.sim.now().time_since_epoch()};
+    facts->wall_clock = [&cluster, id] {
+      return cluster.sim.wall_clock_of(id);
     };
     facts->changes = content;
     if (has_tokens)

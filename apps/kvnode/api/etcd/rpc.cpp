@@ -27,6 +27,9 @@ void rpc::on_message(std::string_view bytes) {
   // The client may have opened the call long ago.
   if (is_withdrawn(start_.token.get(), start_.facts.tokens.get()))
     return fail(invalid_token());
+  // A stream outlasts its session, but its client needs the session for the next one.
+  if (start_.takes_stream)
+    start_.facts.use_session(start_.token.get());
   if (start_.is_stream && (start_.needs_leader || start_.token))
     keep_alarm();
   if (start_.is_json)

@@ -25,6 +25,9 @@ constexpr int64_t no_watch = -1;
 constexpr std::string_view denied_reason
   = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
+constexpr std::string_view invalid_token_reason
+  = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
+
 constexpr size_t fragment_bytes = 2 << 20;
 
 /// A client that asks for fragments is ready for large responses.
@@ -128,6 +131,39 @@ watch_topic topic_of(const pb::WatchCreateRequest& x, bool is_json) {
     result.batch_bytes = fragmented_batch_bytes;
   return result;
 }
+
+void refuse_watch(rpc& stream, version_t revision, std::string_view reason) {
+  pb::WatchResponse x;
+  stream.fill(*x.mutable_header(), revision);
+  x.set_watch_id(no_watch);
+  x.set_created(true);
+  x.set_canceled(true);
+  x.set_cancel_reason(std::string{reason});
+  stream.reply(x);
+}
+
+class stream_without_session final : public rpc {
+public:
+  using rpc::rpc;
+
+  void on_end_of_input() override {
+    fail(invalid_token());
+  }
+
+private:
+  void on_request(std::string_view bytes) override {
+    pb::WatchRequest request;
+    if (!parse(bytes, request) || !request.has_create_request())
+      return;
+    if (!start_.channel.has_room())
+      return fail(invalid_token());
+    if (!std::exchange(has_refused_, true))
+      audit_refusal(token_is_invalid);
+    refuse_watch(*this, {}, invalid_token_reason);
+  }
+
+  bool has_refused_ = false;
+};
 
 // -- the stream ---------------------------------------------------------------
 
@@ -319,11 +355,7 @@ private:
   }
 
   void refuse(std::string_view reason) {
-    auto x = response(no_watch, hub().present().newest);
-    x.set_created(true);
-    x.set_canceled(true);
-    x.set_cancel_reason(std::string{reason});
-    reply(x);
+    refuse_watch(*this, hub().present().newest, reason);
   }
 
   void create(const pb::WatchCreateRequest& x) {
@@ -473,6 +505,10 @@ private:
 
 std::unique_ptr<call> open_watch(rpc_start start) {
   return std::make_unique<watch_stream>(std::move(start));
+}
+
+std::unique_ptr<call> refuse_watches(rpc_start start) {
+  return std::make_unique<stream_without_session>(std::move(start));
 }
 
 } // namespace kvnode::etcd

@@ -3,7 +3,6 @@
 #include "kvnode/api/http/command_view.hpp"
 #include "kvnode/api/http/key_fields.hpp"
 #include "kvnode/api/http/store_plan.hpp"
-#include "kvnode/store/user_table.hpp"
 
 #include <caf/raft/http/failures.hpp>
 
@@ -25,15 +24,6 @@ http_answer refusal_while_unknown(raft::errc code, std::string_view reason) {
       "the majority is lost for good, stop this member: kvnode export writes "
       "all its keys, and kvnode recover makes a new cluster of them",
       reason.empty() ? "no leader has answered" : reason));
-}
-
-/// Whether the token is that of a session which has ended.
-bool has_ended(const token_entry* token, const server_facts& facts) {
-  if (token == nullptr || token->user == 0
-      || token->hash == raft::admin::token_hash{})
-    return false;
-  std::string hash{token->hash.begin(), token->hash.end()};
-  return !facts.changes->users()->find_session(hash, facts.seconds(), 0);
 }
 
 /// Follows a plan after a barrier. The plan has taken what it needs of the body.
@@ -78,7 +68,7 @@ private:
           : refusal_while_unknown(barrier.code, barrier.text));
     facts_.has_passed_barrier = true;
     const auto* token = token_ ? &*token_ : nullptr;
-    if ((!keeps_role(token, facts_.changes.get()) || has_ended(token, facts_))
+    if ((!keeps_role(token, facts_.changes.get()) || !facts_.use_session(token))
         && !facts_.is_needless(token))
       return channel_.answer(store_refusal(token_ ? store_error::session_ended
                                                   : store_error::user_needed));

@@ -125,6 +125,13 @@ TEST_CASE_FIXTURE(users_fixture, "a session ends") {
     CHECK(use("a") == allowed);
     now += std::chrono::seconds(1);
   }
+  SUBCASE("with a session time that was lowered") {
+    auto users = store.content->users();
+    users->note_time({});
+    users->note_time(raft::time_point{std::chrono::seconds(61)});
+    CHECK(use("a") == allowed);
+    facts->logins.session_time = std::chrono::minutes(1);
+  }
   SUBCASE("with its password") {
     as_root("auth/user/changepw", R"({"name":"ann","password":"q"})");
   }
@@ -325,6 +332,33 @@ TEST_CASE_FIXTURE(users_fixture,
     CHECK(code_with(raft::errc::none) == grpc_code::unavailable);
     status.symptoms.log_waits = {};
   }
+}
+
+TEST_CASE_FIXTURE(users_fixture, "a request on a stream renews its session") {
+  fake_channel to{store, nullptr};
+  auto stream = methods({"/etcdserverpb.Lease/LeaseKeepAlive", token}, to);
+  now += facts->logins.session_time / 2;
+  stream->on_message(pb::LeaseRequest{}.SerializeAsString());
+  to.settle();
+  CHECK(store.content->users()->take_renewals(10).size() == 1);
+}
+
+TEST_CASE_FIXTURE(users_fixture, "without a session, each watch is cancelled") {
+  now += 2 * facts->logins.session_time;
+  fake_channel to{store, nullptr};
+  pb::WatchRequest request;
+  request.mutable_create_request()->set_key("a");
+  auto stream = methods({"/etcdserverpb.Watch/Watch", token}, to);
+  for (size_t count : {1, 2}) {
+    stream->on_message(request.SerializeAsString());
+    to.settle();
+    REQUIRE(to.sent.size() == count);
+    pb::WatchResponse x;
+    REQUIRE(x.ParseFromString(to.sent.back()));
+    CHECK((x.created() && x.canceled()));
+    CHECK(x.cancel_reason().ends_with("etcdserver: invalid auth token"));
+  }
+  CHECK(!to.end);
 }
 
 TEST_CASE_FIXTURE(users_fixture, "a watch outlasts the switch of users") {
