@@ -187,6 +187,22 @@ TEST_CASE("a write without an answer may explain a mismatch or a missing key") {
 )") == verdict::linearizable);
 }
 
+TEST_CASE(
+  "a write without an answer lacks the version that a mismatch rules out") {
+  auto ending_with = [](const std::string& last) {
+    auto text = "1 10 - put a v1 = unknown\n"
+                "2 20 30 put a v2 if 0 = mismatch\n"
+                "2 40 50 put a v3 if 8 = mismatch\n"
+                "2 60 70 "
+                + last;
+    return check(text.c_str());
+  };
+  CHECK(ending_with("get a = ok v1 7") == verdict::linearizable);
+  CHECK(ending_with("get a = ok v1 8") == verdict::violated);
+  CHECK(ending_with("put a v4 if 7 = ok 9") == verdict::linearizable);
+  CHECK(ending_with("put a v4 if 8 = ok 9") == verdict::violated);
+}
+
 TEST_CASE("versions must increase") {
   CHECK(check(R"(
 1 10 20 put a v1 = ok 5

@@ -1,5 +1,7 @@
 #include "caf/raft/testing/checks/key_model.hpp"
 
+#include <utility>
+
 namespace caf::raft::testing {
 
 namespace {
@@ -14,6 +16,15 @@ bool see_version(key_state& state, uint64_t version) {
   return true;
 }
 
+/// Whether an unknown version can be this one.
+bool reveal_version(key_state& state, uint64_t version) {
+  if (version == 0)
+    return true;
+  state.version = version;
+  return !std::exchange(state.ruled_out, {}).contains(version)
+         && see_version(state, version);
+}
+
 /// Whether the key can have the expected version. If its version was unknown,
 /// this reveals it.
 bool may_match(key_state& state, const operation& op) {
@@ -24,16 +35,18 @@ bool may_match(key_state& state, const operation& op) {
   if (!state.present)
     return false;
   // An unknown version is higher than all known ones.
-  return state.version == 0 ? see_version(state, *op.expected)
+  return state.version == 0 ? reveal_version(state, *op.expected)
                             : state.version == *op.expected;
 }
 
-bool may_mismatch(const key_state& state, const operation& op) {
+bool may_mismatch(key_state& state, const operation& op) {
   if (!op.expected)
     return false;
   if (*op.expected == 0)
     return state.present;
-  return !state.present || state.version == 0 || state.version != *op.expected;
+  if (state.present && state.version == 0 && *op.expected > state.newest)
+    state.ruled_out.insert(*op.expected);
+  return !state.present || state.version != *op.expected;
 }
 
 bool do_get(key_state& state, const step& x) {
@@ -43,8 +56,7 @@ bool do_get(key_state& state, const step& x) {
     return false;
   if (state.version != 0)
     return x.op->version == 0 || state.version == x.op->version;
-  state.version = x.op->version;
-  return see_version(state, state.version);
+  return reveal_version(state, x.op->version);
 }
 
 bool do_put(key_state& state, const step& x) {
@@ -54,6 +66,7 @@ bool do_put(key_state& state, const step& x) {
     return false;
   state.present = true;
   state.value = x.value;
+  state.ruled_out.clear();
   state.version = x.op->version;
   return see_version(state, state.version);
 }
@@ -67,6 +80,7 @@ bool do_remove(key_state& state, const step& x) {
     return false;
   state.present = false;
   state.value = 0;
+  state.ruled_out.clear();
   state.version = 0;
   return see_version(state, x.op->version);
 }

@@ -3,6 +3,7 @@
 #include "caf/raft/testing/history.hpp"
 
 #include <cstdint>
+#include <set>
 
 // The sequential behaviour of one key.
 
@@ -16,6 +17,8 @@ struct key_state {
   uint64_t version = 0;
   /// The highest version seen so far.
   uint64_t newest = 0;
+  /// What mismatches have shown that an unknown version is not.
+  std::set<uint64_t> ruled_out{};
 
   bool operator==(const key_state&) const = default;
 };
