@@ -82,6 +82,15 @@ TEST_CASE("an invalid command ends a scenario with the reason") {
   fails("group 7", "there is no group 7");
   fails("deliver 1->2 append_entris", "unknown message append_entris");
   fails("run reqest_vote", "unknown message reqest_vote");
+  fails("pause 2 3", "unexpected argument 3");
+  fails("cut 1->2 1->3", "unexpected argument 1->3");
+  fails("drop 1->2 1->3", "only one link");
+  fails("drop heartbeat append_entries", "only one kind");
+  fails("partition 1 2 3", "two sides");
+  fails("crash 2\nadvance 1s 2", "member 2 is down");
+  fails("live", "an argument is missing");
+  for (const auto* text : {"cluster 1=(2,1)\n", "cluster 1=(1) down=2\n"})
+    CHECK_THROWS_AS(run_scenario(text), scenario_error);
 }
 
 TEST_CASE("scenarios may use the message names of the first release") {

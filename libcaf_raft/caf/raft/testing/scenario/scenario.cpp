@@ -59,7 +59,9 @@ std::string scenario::execute(std::string_view line) {
   if (i == commands().end())
     throw scenario_error("unknown command");
   args.erase(args.begin());
-  (this->*i->second)(args);
+  if (auto most = i->second.most_arguments; args.size() > most)
+    throw scenario_error("unexpected argument " + args[most]);
+  (this->*i->second.run)(args);
   sim().settle();
   note_messages();
   auto changed = changes();
@@ -76,6 +78,12 @@ void scenario::tell(run_event::content event) {
 }
 
 // -- arguments ----------------------------------------------------------------
+
+const std::string& scenario::argument(const words& args, size_t i) {
+  if (i >= args.size())
+    throw scenario_error("an argument is missing");
+  return args[i];
+}
 
 sim_cluster& scenario::sim() {
   if (!sim_)
@@ -110,15 +118,20 @@ std::vector<server_id> scenario::members(const words& args, size_t first) {
 /// Parses `late`, `FROM->TO`, `FROM->*`, `*->TO` and names of messages.
 scenario::selection scenario::select(const words& args) {
   selection result;
+  auto has_link = false;
   for (auto& x : args) {
     auto arrow = x.find("->");
     if (x == "late") {
       result.late = true;
     } else if (arrow == std::string::npos) {
+      if (!result.name.empty())
+        throw scenario_error("name only one kind of message");
       result.name = present_name(x);
       if (!core::is_name_of_message(result.name))
         throw scenario_error("unknown message " + x);
     } else {
+      if (std::exchange(has_link, true))
+        throw scenario_error("name only one link");
       if (x.substr(0, arrow) != "*")
         result.from = member(x.substr(0, arrow));
       if (x.substr(arrow + 2) != "*")

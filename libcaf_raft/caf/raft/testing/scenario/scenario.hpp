@@ -3,6 +3,7 @@
 #include "caf/raft/testing/scenario/scenario_plan.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -35,7 +36,11 @@ public:
 
 private:
   using words = std::vector<std::string>;
-  using command = void (scenario::*)(const words& args);
+
+  struct command {
+    void (scenario::*run)(const words& args);
+    size_t most_arguments = SIZE_MAX;
+  };
 
   /// Selects waiting messages.
   struct selection {
@@ -98,6 +103,7 @@ private:
 
   // -- helpers (scenario.cpp) -------------------------------------------------
 
+  static const std::string& argument(const words& args, size_t i);
   sim_cluster& sim();
   server_id member(const std::string& word);
   server_id member_that_is_up(const std::string& word);

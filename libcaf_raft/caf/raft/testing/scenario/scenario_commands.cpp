@@ -11,12 +11,6 @@ namespace caf::raft::testing {
 
 namespace {
 
-const std::string& argument(const std::vector<std::string>& args, size_t i) {
-  if (i >= args.size())
-    throw scenario_error("an argument is missing");
-  return args[i];
-}
-
 std::string joined(const std::vector<std::string>& args, size_t first) {
   std::string result;
   for (auto i = first; i < args.size(); ++i)
@@ -38,50 +32,50 @@ std::string operation_of(const std::string& text) {
 
 const std::map<std::string, scenario::command>& scenario::commands() {
   static const std::map<std::string, command> result{
-    {"cluster", &scenario::cluster},
-    {"group", &scenario::group},
-    {"election-timeout", &scenario::election_timeout},
-    {"heartbeat", &scenario::heartbeat},
-    {"advance", &scenario::advance},
-    {"deliver", &scenario::deliver},
-    {"drop", &scenario::drop},
-    {"late", &scenario::late},
-    {"run", &scenario::run},
-    {"propose", &scenario::propose},
-    {"read", &scenario::read},
-    {"read-local", &scenario::read_local},
-    {"transfer", &scenario::transfer},
-    {"snapshot", &scenario::snapshot},
-    {"stop", &scenario::stop},
-    {"live", &scenario::live},
-    {"join", &scenario::join},
-    {"add", &scenario::add},
-    {"add-learner", &scenario::add_learner},
-    {"remove", &scenario::remove},
-    {"set", &scenario::set_members},
-    {"promote", &scenario::promote},
-    {"demote", &scenario::demote},
-    {"move", &scenario::move},
-    {"crash", &scenario::crash},
-    {"restart", &scenario::restart},
-    {"wipe", &scenario::wipe},
-    {"pause", &scenario::pause},
-    {"resume", &scenario::resume},
-    {"stall-disk", &scenario::stall_disk},
-    {"release-disk", &scenario::release_disk},
-    {"stall-reader", &scenario::stall_reader},
-    {"release-reader", &scenario::release_reader},
-    {"fail-disk", &scenario::fail_disk},
-    {"damage", &scenario::damage},
-    {"fill-disk", &scenario::fill_disk},
-    {"clear-disk", &scenario::clear_disk},
-    {"partition", &scenario::partition},
-    {"cut", &scenario::cut},
-    {"break", &scenario::break_connection},
-    {"break-from", &scenario::break_from},
-    {"heal", &scenario::heal},
-    {"status", &scenario::status},
-    {"log", &scenario::log},
+    {"cluster", {&scenario::cluster}},
+    {"group", {&scenario::group, 1}},
+    {"election-timeout", {&scenario::election_timeout, 1}},
+    {"heartbeat", {&scenario::heartbeat, 1}},
+    {"advance", {&scenario::advance}},
+    {"deliver", {&scenario::deliver}},
+    {"drop", {&scenario::drop}},
+    {"late", {&scenario::late}},
+    {"run", {&scenario::run}},
+    {"propose", {&scenario::propose}},
+    {"read", {&scenario::read}},
+    {"read-local", {&scenario::read_local}},
+    {"transfer", {&scenario::transfer, 2}},
+    {"snapshot", {&scenario::snapshot, 1}},
+    {"stop", {&scenario::stop, 1}},
+    {"live", {&scenario::live, 1}},
+    {"join", {&scenario::join, 1}},
+    {"add", {&scenario::add}},
+    {"add-learner", {&scenario::add_learner}},
+    {"remove", {&scenario::remove}},
+    {"set", {&scenario::set_members}},
+    {"promote", {&scenario::promote}},
+    {"demote", {&scenario::demote}},
+    {"move", {&scenario::move}},
+    {"crash", {&scenario::crash, 2}},
+    {"restart", {&scenario::restart, 1}},
+    {"wipe", {&scenario::wipe, 1}},
+    {"pause", {&scenario::pause, 1}},
+    {"resume", {&scenario::resume, 1}},
+    {"stall-disk", {&scenario::stall_disk, 1}},
+    {"release-disk", {&scenario::release_disk, 1}},
+    {"stall-reader", {&scenario::stall_reader, 1}},
+    {"release-reader", {&scenario::release_reader, 1}},
+    {"fail-disk", {&scenario::fail_disk, 1}},
+    {"damage", {&scenario::damage, 2}},
+    {"fill-disk", {&scenario::fill_disk, 2}},
+    {"clear-disk", {&scenario::clear_disk, 1}},
+    {"partition", {&scenario::partition}},
+    {"cut", {&scenario::cut, 1}},
+    {"break", {&scenario::break_connection, 2}},
+    {"break-from", {&scenario::break_from, 2}},
+    {"heal", {&scenario::heal, 0}},
+    {"status", {&scenario::status}},
+    {"log", {&scenario::log, 1}},
   };
   return result;
 }
@@ -94,6 +88,9 @@ void scenario::cluster(const words& args) {
   scenario_plan wanted;
   for (auto& x : args)
     wanted.add(x);
+  for (auto id : wanted.down)
+    if (id == 0 || id > wanted.cfg.members)
+      throw scenario_error(fmt::format("there is no member {}", id));
   election_timeout_ = wanted.cfg.group.election_timeout;
   heartbeat_interval_ = wanted.cfg.group.heartbeat_interval;
   groups_ = wanted.cfg.groups;
@@ -153,7 +150,7 @@ void scenario::advance(const words& args) {
   if (args.size() == 1)
     sim().run_for(by);
   for (auto id : members(args, 1))
-    sim().advance_clock_of(id, by);
+    sim().advance_clock_of(member_that_is_up(to_string(id)), by);
 }
 
 // -- messages -----------------------------------------------------------------
@@ -320,6 +317,11 @@ void scenario::partition(const words& args) {
     else
       side_of[member(x)] = side;
   }
+  if (std::ranges::all_of(side_of, [&](auto& x) {
+        return x.second == side_of.begin()->second;
+      }))
+    throw scenario_error(
+      "expected two sides or more, as in `partition 1 | 2 3`");
   for (auto& [from, x] : side_of)
     for (auto& [to, y] : side_of)
       if (x != y)

@@ -11,7 +11,7 @@ namespace caf::raft::testing {
 /// results, not the messages.
 void scenario::live(const words& args) {
   constexpr auto step = std::chrono::milliseconds(10);
-  auto until = sim().now() + parse_duration(args.at(0));
+  auto until = sim().now() + parse_duration(argument(args, 0));
   while (sim().now() < until) {
     sim().run_for(step);
     run({});
@@ -22,7 +22,7 @@ void scenario::live(const words& args) {
 /// Starts a new member with an empty directory. It can be added to the cluster
 /// before or afterwards.
 void scenario::join(const words& args) {
-  auto id = server_id{parse_number(args.at(0))};
+  auto id = server_id{parse_number(argument(args, 0))};
   if (id.value != sim().ids().size() + 1)
     throw scenario_error(fmt::format("the next new member must have the id {}",
                                      sim().ids().size() + 1));

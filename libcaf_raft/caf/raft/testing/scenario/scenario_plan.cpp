@@ -59,6 +59,8 @@ entries parse_log(std::string_view text) {
 
 void add_log(scenario_plan::stored& to, const std::string& value) {
   to.log = parse_log(value);
+  if (!std::ranges::is_sorted(to.log, {}, &entry::term))
+    throw scenario_error("the terms of a log never go down: " + value);
   if (!to.log.empty())
     to.state.term = std::max(to.state.term, to.log.back().term());
 }
