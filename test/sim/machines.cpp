@@ -1,6 +1,7 @@
 #include "caf/raft/testing/machine_trial.hpp"
 #include "caf/raft/testing/same_everywhere.hpp"
 #include "caf/raft/testing/sim/machine_clock.hpp"
+#include "caf/raft/testing/swarm_faults.hpp"
 #include "caf/raft/typed_machine.hpp"
 #include "caf/raft/while_leading.hpp"
 
@@ -244,6 +245,26 @@ struct pool {
   uint64_t unlisted = 0;
 };
 
+/// Reads the clock until a command has no owner.
+template <bool Snapshots>
+struct last_seen {
+  using commands = list<acquire>;
+  using queries = list<holder>;
+  static constexpr bool snapshots = Snapshots;
+
+  bool apply(index_t, const acquire& x) {
+    time = x.owner == 0 ? 0 : std::time(nullptr);
+    return true;
+  }
+
+  /// Hides the difference if the state shows it.
+  int64_t query(const holder&) const {
+    return Snapshots ? 0 : time;
+  }
+
+  int64_t time = 0;
+};
+
 /// @returns The violated invariant; empty if there is none.
 template <class Machine>
 std::string trial() {
@@ -406,6 +427,54 @@ TEST_CASE("a trial runs queries, and names one that changes the state") {
   auto without_snapshots = trial<tally<false>>();
   CAPTURE(without_snapshots);
   CHECK(has(without_snapshots, "The query count_of{0} changes the state"));
+}
+
+TEST_CASE("a trial finds a difference that is gone by its end") {
+  auto sent = 0;
+  auto next = [&] { return acquire{++sent < 400 ? 1u : 0u}; };
+  CHECK_THROWS_WITH(try_machine<last_seen<true>>(1, next, holder{}),
+                    doctest::Contains("have different states"));
+  sent = 0;
+  CHECK_THROWS_WITH(try_machine<last_seen<false>>(1, next, holder{}),
+                    doctest::Contains("answer a query differently"));
+}
+
+TEST_CASE("a callback may throw, crash its member, and try again at once") {
+  cluster_settings cfg;
+  cfg.use<sound_leases>();
+  sim_cluster sim{cfg};
+  sim.start_all();
+  sim.run_for(5s);
+  server_id at{1};
+  auto submit = [&](const std::function<void(const outcome&)>& then) {
+    sim.submit(at, group, request_kind::barrier, {}, 5s, then);
+  };
+  submit([](const outcome&) { throw std::domain_error{"mine"}; });
+  CHECK_THROWS_AS(sim.run_for(1s), std::domain_error);
+  submit([&](const outcome&) { sim.crash(at, crash_kind::process); });
+  sim.run_for(1s);
+  REQUIRE(!sim.is_up(at));
+  auto is_done = false;
+  std::function<void(const outcome&)> insist = [&](const outcome& x) {
+    is_done = x.code == errc::none;
+    if (!is_done)
+      submit(insist);
+  };
+  submit(insist);
+  sim.at(sim.now() + 1s, [&] { sim.start(at); });
+  CHECK(sim.run_until([&] { return is_done; }, 10s));
+}
+
+TEST_CASE("a plan of faults needs only their kinds") {
+  sim_cluster sim{cluster_settings{}};
+  fault_plan plan{.kinds = {fault_kind::crash}};
+  swarm_faults faults{sim, plan};
+  sim.start_all();
+  faults.start();
+  sim.run_for(10s);
+  CHECK(faults.count() > 0);
+  plan.longest = {};
+  CHECK_THROWS_AS((swarm_faults{sim, plan}), std::invalid_argument);
 }
 
 TEST_CASE("a difference is put down to its cause, and to no other") {

@@ -27,8 +27,8 @@ struct machine_trial {
 
 /// Sends commands to all members of a simulated cluster for 20 seconds, while
 /// faults of all kinds happen that leave a majority of the disks intact. Then
-/// the cluster recovers and answers a query. Single members also get that query
-/// during the run, and those of `cluster_settings::probe`.
+/// the cluster recovers and answers a query. All members also get that query once
+/// a second, and single members those of `cluster_settings::probe`.
 /// @param next Returns the next encoded command.
 /// @param answered If set, called with each command that was done, and with its
 ///                 answer.

@@ -522,6 +522,7 @@ private:
   void fire_due(member& x);
   void look_at_disk(server_id id, uint64_t operations_before);
   void after_step(server_id id);
+  void call_back(action f);
   template <class Key>
   void act(std::multimap<Key, action>& from, Key now);
   void check();
@@ -545,6 +546,7 @@ private:
   request_id last_request_;
   uint64_t hash_ = 14695981039346656037u;
   uint64_t steps_ = 0;
+  bool is_in_actor_ = false;
 };
 
 } // namespace caf::raft::testing

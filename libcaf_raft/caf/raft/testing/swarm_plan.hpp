@@ -93,9 +93,9 @@ struct fault_plan {
   /// with all of them hide. Plans that are drawn have at least one.
   std::vector<fault_kind> kinds;
   /// The average time between two faults.
-  timespan usual_gap{};
+  timespan usual_gap = std::chrono::seconds(1);
   /// The longest time until a fault is repaired.
-  timespan longest{};
+  timespan longest = std::chrono::seconds(2);
   /// The percentage of faults that happen between two messages rather than when
   /// no message waits.
   unsigned abrupt_percent = 0;

@@ -363,11 +363,12 @@ sim_process& sim_cluster::process(server_id id) {
   return *x.process;
 }
 
-/// A member that is down refuses the connection.
+/// A member that is down refuses the connection. That takes a moment, so that time passes
+/// for a client that tries again at once.
 bool sim_cluster::refuses(server_id member, request_id id) {
   if (is_up(member))
     return false;
-  at(now_, [this, member, id] {
+  at(now_ + std::chrono::milliseconds(1), [this, member, id] {
     // The member may have started and crashed again.
     outcome refusal{
       .id = id, .code = errc::no_leader, .text = "the member is down"};
@@ -414,7 +415,7 @@ void sim_cluster::on_outcome(server_id member, const outcome& result) {
     rules_.on_read(found.group, member, found.must_see);
   if (found.kind == request_kind::local_query && result.code == errc::none)
     rules_.on_local_read(found.group, member, found.must_see);
-  found.on_outcome(result);
+  call_back([f = std::move(found.on_outcome), result] { f(result); });
 }
 
 void sim_cluster::on_status(server_id member, const status_report& report) {
@@ -426,7 +427,7 @@ void sim_cluster::on_status(server_id member, const status_report& report) {
   }
   auto f = std::move(i->second.on_status);
   requests_.erase(i);
-  f(report.value);
+  call_back([f = std::move(f), value = report.value] { f(value); });
 }
 
 void sim_cluster::on_event(server_id member, group_id group,
@@ -456,7 +457,7 @@ void sim_cluster::on_stopped(server_id member, group_id group) {
     return;
   auto f = std::move(i->second);
   stopping_.erase(i);
-  f();
+  call_back(std::move(f));
 }
 
 void sim_cluster::on_applied(server_id member, group_id group,

@@ -63,7 +63,7 @@ void sim_cluster::on_changed(server_id member, const members_changed& result) {
   }
   auto f = std::move(i->second.second);
   changes_.erase(i);
-  f(result);
+  call_back([f = std::move(f), result] { f(result); });
 }
 
 void sim_cluster::lose_changes(server_id at) {

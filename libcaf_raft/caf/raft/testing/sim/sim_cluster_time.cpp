@@ -33,10 +33,12 @@ bool sim_cluster::handle_message() {
       continue;
     }
     auto before = x.disk.operations();
+    is_in_actor_ = true;
     if (cfg_.in_order)
       x.process->sys().step_in_order();
     else
       x.process->sys().step(rng_);
+    is_in_actor_ = false;
     look_at_disk(id, before);
     after_step(id);
     return true;
@@ -82,6 +84,14 @@ void sim_cluster::after_step(server_id id) {
     crash(id, crash_kind::power);
   act(steps_to_act_at_, steps_);
   check();
+}
+
+/// Calls a function of the test outside of any actor, so that it may throw or crash members.
+void sim_cluster::call_back(action f) {
+  if (is_in_actor_)
+    after(0, std::move(f));
+  else
+    f();
 }
 
 void sim_cluster::check() {

@@ -5,6 +5,8 @@
 #include "caf/raft/testing/swarm_faults.hpp"
 
 #include <chrono>
+#include <map>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -20,6 +22,28 @@ fault_plan survivable_faults(uint64_t seed) {
     return x == fault_kind::rot || x == fault_kind::wipe;
   });
   return result;
+}
+
+/// Sends a query to all members that are up, and compares the answers and states of those that
+/// answer at the same entry. A difference may be gone by the end, as if items expire.
+void compare_meanwhile(sim_cluster& sim, group_id group, const bytes& query) {
+  auto firsts
+    = std::make_shared<std::map<index_t, std::pair<server_id, bytes>>>();
+  for (auto id : sim.ids()) {
+    auto compare = [&sim, group, query, firsts, id](const outcome& x) {
+      if (x.code != errc::none)
+        return;
+      auto& [first, answer]
+        = firsts->try_emplace(x.entry.index, id, x.answer).first->second;
+      if (answer != x.answer)
+        sim.rules().on_difference(group, query, first, answer, id, x.answer);
+      else
+        sim.rules().compare_states(group, first, id);
+    };
+    if (sim.is_up(id))
+      sim.submit(id, group, request_kind::query, query, std::chrono::seconds(1),
+                 compare);
+  }
 }
 
 } // namespace
@@ -61,6 +85,10 @@ try_commands(const cluster_settings& cfg, const std::function<bytes()>& next,
   sim.start_all();
   faults.start();
   for (auto i = 0; i < 200; ++i) {
+    if (i % 10 == 9) {
+      compare_meanwhile(sim, group, query);
+      sim.run_for(std::chrono::milliseconds(50));
+    }
     ask_one();
     for (auto id : sim.ids())
       if (sim.is_up(id))

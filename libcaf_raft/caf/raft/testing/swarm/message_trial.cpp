@@ -210,8 +210,17 @@ void run_message_trial(const message_trial_plan& plan) {
   // Otherwise the backup replaces the groups that run.
   if (plan.seed % 2 == 0)
     cluster.emplace(plan, ~plan.seed, true);
-  cluster->restore(path);
-  cluster->read_groups(true);
+  try {
+    cluster->restore(path);
+    cluster->read_groups(true);
+  } catch (const invariant_violated& x) {
+    // A new cluster names its own seed, which does not repeat this trial.
+    std::string_view text = x.what();
+    if (auto own = fmt::format("seed {}", ~plan.seed); text.starts_with(own))
+      throw invariant_violated{
+        fmt::format("seed {}{}", plan.seed, text.substr(own.size()))};
+    throw;
+  }
 }
 
 } // namespace caf::raft::testing

@@ -11,7 +11,11 @@ namespace caf::raft::testing {
 swarm_faults::swarm_faults(sim_cluster& sim, fault_plan plan)
   : sim_(sim),
     plan_(std::move(plan)) {
-  // nop
+  if (!plan_.kinds.empty()
+      && std::min(plan_.usual_gap, plan_.longest)
+           < std::chrono::microseconds(1))
+    throw std::invalid_argument{
+      "usual_gap and longest of a fault_plan must be at least a microsecond"};
 }
 
 swarm_faults::fault swarm_faults::function_of(fault_kind kind) {
