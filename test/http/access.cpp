@@ -34,3 +34,7 @@ TEST_CASE("only a member that has caught up audits a session as invalid") {
     CHECK((client.reason == token_is_invalid) == !lags);
   }
 }
+
+TEST_CASE("a refusal shows a prefix so that no other one looks the same") {
+  CHECK(refuse_keys("a\xff").body().find(R"('a\\xff')") != std::string::npos);
+}

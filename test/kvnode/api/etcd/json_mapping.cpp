@@ -29,3 +29,10 @@ TEST_CASE("each list in the schema can be read from JSON") {
     }
   }
 }
+
+TEST_CASE("a zero byte does not hide the rest of a request") {
+  pb::PutRequest x;
+  std::string text = R"({"key":"YQ=="})";
+  CHECK(from_json(text, x));
+  CHECK(!from_json(text + '\0' + "x", x));
+}

@@ -72,6 +72,8 @@ TEST_CASE("requests to /members are parsed as membership changes") {
     CHECK(posted("/members", fmt::format(R"({{"id":4,"address":"{}"}})", bad))
           == "400");
   CHECK(posted("/members/4", R"({"voter":true})") == "promote 4");
+  CHECK(posted("/members/4", std::string{R"({"voter":true})"} + '\0' + "x")
+        == "400");
   CHECK(posted("/members/4", R"({"voter":false})") == "demote 4~");
   CHECK(posted("/members/4", R"({"address":"e:5"})") == "address 4@e:5");
   for (auto bad : {"", "4", "[]", R"({"id":4})", R"({"id":0,"address":"d:4"})",
