@@ -30,7 +30,7 @@ TEST_CASE("an entry counts as missing since the previous contact") {
   }
   SUBCASE("or since the end of its own leadership") {
     x.heard(index_t{5}, index_t{5}, t0);
-    x.led(t0 + 59min);
+    x.was_level(t0 + 59min);
     expected += 1min;
   }
   x.heard(index_t{90}, index_t{5}, t0 + 1h);

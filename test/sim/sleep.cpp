@@ -194,6 +194,21 @@ TEST_CASE("the status of a sleeping group is healthy, and does not wake it") {
   CHECK(sim.sent == before);
 }
 
+TEST_CASE("the time that a group has slept does not count as lag") {
+  idle_cluster sim{with_groups(2)};
+  auto slow = sim.follower();
+  sim.run_for(1min);
+  // A heartbeat overtakes the entry.
+  sim.network().limit_rate(sim.leader(), slow, 100'000);
+  sim.submit(sim.leader(), first, request_kind::command,
+             to_bytes("put a " + std::string(100'000, 'x')), 5s,
+             [](const outcome&) {});
+  for (int i = 0; i < 100; ++i) {
+    sim.run_for(20ms);
+    REQUIRE(status_at(sim, slow).waiting_for == "");
+  }
+}
+
 TEST_CASE("a leader wakes for a candidate that it takes for asleep") {
   auto cfg = with_groups(2);
   SUBCASE("with pre-vote") {

@@ -31,9 +31,9 @@ public:
       marks_.push_back({committed, since, now});
   }
 
-  /// This member has been the leader until now, so it has missed nothing.
-  void led(time_point now) {
-    contact_ = now;
+  /// This member has missed nothing up to that time, since it led or its group slept.
+  void was_level(time_point until) {
+    contact_ = until;
   }
 
   /// Returns for how long an entry has been missing; zero if none is.

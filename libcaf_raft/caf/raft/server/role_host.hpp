@@ -52,6 +52,11 @@ public:
     return bool{sleeps_under_};
   }
 
+  /// The member on whose node heartbeats the sleep relies; none while awake.
+  server_id sleeps_under() const {
+    return sleeps_under_;
+  }
+
   /// Ends the sleep if it relies on the node heartbeats of this member, which have spoken
   /// for it until `last`.
   void wake(server_id member, time_point last) {

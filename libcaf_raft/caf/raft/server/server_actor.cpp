@@ -255,13 +255,19 @@ void server_state::on_peer_message(message& msg) {
   }
 }
 
+void server_state::note_commit_of_leader(index_t committed) {
+  if (roles_.leader().sleeps_under())
+    lag_.was_level(now_);
+  lag_.heard(committed, applied_index_, now_);
+}
+
 /// Also adds what the follower's role needs for the answer.
 void server_state::note_heartbeat(heartbeat& x) {
   auto& leader = roles_.leader();
   leader.set_unheard(x.unheard);
   roles_.pledge(now_);
   // Heartbeats overtake the entries that crowd a slow link.
-  lag_.heard(x.leader_commit, applied_index_, now_);
+  note_commit_of_leader(x.leader_commit);
   x.own_priority = offered_priority(x.commit);
   x.own_lack_of_state = !has_applied_admission() || cannot_apply();
   told_commit_ = std::max(told_commit_, x.commit);
@@ -284,7 +290,7 @@ void server_state::dispatch(message& msg) {
     [&](append_entries& x) {
       if (snapshots_.machine_needs_snapshot() && !x.prev.index)
         return snapshots_.refuse_machine(index_t{});
-      lag_.heard(x.commit, applied_index_, now_);
+      note_commit_of_leader(x.commit);
       from_leader(x);
     },
     [&](heartbeat& x) {
@@ -302,7 +308,7 @@ void server_state::dispatch(message& msg) {
       roles_.tell(x);
     },
     [&](install_snapshot& x) {
-      lag_.heard(x.head.last.index, applied_index_, now_);
+      note_commit_of_leader(x.head.last.index);
       from_leader(x);
     },
     [&](propose& x) {
@@ -481,6 +487,8 @@ void server_state::on(const new_peers& msg) {
 
 void server_state::on(const node_heartbeat_changed& msg) {
   others_.changed(msg);
+  if (roles_.leader().sleeps_under() == msg.id)
+    lag_.was_level(msg.last);
   roles_.leader().wake(msg.id, msg.last);
   roles_.tell(msg);
 }

@@ -164,6 +164,7 @@ private:
   /// Returns whether a committed configuration has removed that member.
   bool was_removed(server_id id) const;
   void on_peer_message(message& msg);
+  void note_commit_of_leader(index_t committed);
   void note_heartbeat(heartbeat& x);
   void dispatch(message& msg);
   /// Entries up to this index are committed.

@@ -106,8 +106,8 @@ void server_state::start_role(next_tenure next) {
 void server_state::on(const role_ended& msg) {
   if (!roles_.is_present(msg.tenure))
     return;
-  if (roles_.leads())
-    lag_.led(now_);
+  if (roles_.leads() || roles_.leader().sleeps_under())
+    lag_.was_level(now_);
   auto next = roles_.ended(msg);
   // Everything that the role has not answered by now was not appended, except
   // for the commands that it names here.
