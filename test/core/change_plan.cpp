@@ -189,6 +189,12 @@ TEST_CASE("a cluster survives the loss of any minority of its voters") {
   CHECK(losses_survived(conf({1, 2, 3}, {}, {4, 5})) == 1);
   CHECK(losses_survived(conf({1, 2, 3, 4, 5})) == 2);
   CHECK(losses_survived(conf({1, 2, 3, 4, 5}, {1, 2, 3})) == 1);
+  auto shrinks = conf({1, 2, 3}, {}, {4});
+  find_member(shrinks, server_id{4})->promote = true;
+  CHECK(losses_survived(shrinks) == 1);
+  for (uint64_t id : {2, 3})
+    find_member(shrinks, server_id{id})->leave = true;
+  CHECK(losses_survived(shrinks) == 0);
 }
 
 TEST_CASE(

@@ -78,6 +78,22 @@ TEST_CASE("a change without an entry is not judged by outdated members") {
   CHECK(x.code() == errc::none);
 }
 
+TEST_CASE(
+  "a change that ends in its joint configuration has an unknown outcome") {
+  sent_control_request x{open_kind::change};
+  x.append_change(at(1, 1));
+  auto joint = std::make_shared<configuration>();
+  joint->outgoing = {third};
+  x.open.committed({index_t{1}, joint}, {at(1, 1)});
+  SUBCASE("at its deadline") {
+    CHECK(x.expire(5s).at(0).code == errc::outcome_unknown);
+  }
+  SUBCASE("when its member stops") {
+    x.open.close();
+    CHECK(x.code() == errc::outcome_unknown);
+  }
+}
+
 TEST_CASE("a change whose entry was replaced is sent again") {
   sent_control_request x{open_kind::change};
   x.append_change(at(1, 1));
@@ -109,6 +125,16 @@ TEST_CASE("a transfer is done when the successor leads") {
   CHECK(x.ended().empty());
   x.open.leader_is({third, term_t{3}});
   CHECK(x.code() == errc::none);
+}
+
+TEST_CASE("a transfer to the leader is done when that member says so") {
+  // The second code is that of 0.3.0.
+  for (auto code : {errc::none, errc::rejected}) {
+    sent_control_request x{open_kind::transfer, other};
+    CHECK(x.ended().empty());
+    x.open.decided(transfer_result{{other, {}}, term_t{1}, x.id, code, other});
+    CHECK(x.code() == errc::none);
+  }
 }
 
 TEST_CASE("changes and transfers are sent again only if they had no effect") {

@@ -9,7 +9,7 @@ namespace {
 
 std::string members_table(const std::string& members) {
   return printed_by({"member", "list"},
-                    {success(R"({"members":)" + members + "}")});
+                    {success(R"({"members":)" + members + "}", 4)});
 }
 
 } // namespace
@@ -44,10 +44,18 @@ TEST_CASE("a dry run or an index makes a repetition harmless") {
 TEST_CASE("the leader is asked for the members") {
   auto members = R"({"index":4,"members":[{"id":2}]})";
   stage x{{status_reply(1, "follower", "2"), status_reply(2, "leader", "2"),
-           success(members)}};
+           success(members, 4)}};
   CHECK(x.run({"member", "list", "--json"})
         == std::string{"done|"} + members + "\n|");
   CHECK(x.asked().back() == "h:2 GET /members");
+  CHECK(x.warnings.empty());
+}
+
+TEST_CASE("a list of members without an ETag comes with a warning") {
+  stage x{{success(R"({"index":4,"members":[{"id":2}]})")}};
+  x.endpoints = "h:1";
+  x.run({"member", "list", "--json"});
+  CHECK(x.warnings.at(0).starts_with("this list is not committed yet"));
 }
 
 TEST_CASE("a member without a cluster gives no list of members") {

@@ -267,7 +267,8 @@ result_of<done> keeps_quorum(const configuration& conf,
 
 size_t losses_survived(const configuration& conf) {
   auto of = [](size_t voters) { return voters == 0 ? 0 : (voters - 1) / 2; };
-  auto result = of(conf.voters.size());
+  auto last = promoted(conf, [](server_id) { return true; });
+  auto result = std::min(of(conf.voters.size()), of(last.voters.size()));
   return is_joint(conf) ? std::min(result, of(conf.outgoing.size())) : result;
 }
 

@@ -43,7 +43,7 @@ result_of<done> keeps_quorum(const configuration& conf,
                              const std::function<bool(server_id)>& is_alive);
 
 /// Returns how many voters may fail, whichever they are, before there is no
-/// quorum.
+/// quorum: now, and when the promotions and removals that wait are made.
 size_t losses_survived(const configuration& conf);
 
 /// Returns `conf` with the learners that have caught up as voters, and without

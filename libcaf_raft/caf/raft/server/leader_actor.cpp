@@ -287,6 +287,24 @@ void leader_state::on(const read_index& msg) {
   changed_.reads = true;
 }
 
+void leader_state::reply_if_still_leading(server_id to, held_answer answer) {
+  held_answers_.emplace_back(to, std::move(answer));
+  leader_.reads.add(reader_for_answer);
+  changed_.reads = true;
+}
+
+/// @param code Of the read for the oldest of `held_answers_`.
+void leader_state::send_held_answer(errc code) {
+  auto& oldest = held_answers_.front();
+  std::visit(
+    [&](auto& x) {
+      x.code = code;
+      reply(oldest.first, std::move(x));
+    },
+    oldest.second);
+  held_answers_.pop_front();
+}
+
 void leader_state::publish_lease() {
   if (setup_.lease)
     setup_.lease->until = core::lease_end(leader_);
@@ -342,8 +360,8 @@ void leader_state::tell(const core::read_queue::confirmed_reads& reads,
   // Our server needs only the answer to its newest request.
   const core::requester* newest = nullptr;
   for (auto& x : reads.readers)
-    if (x == reader_for_change)
-      confirm_change(code);
+    if (x == reader_for_answer)
+      send_held_answer(code);
     else if (x.member == own.me.id)
       newest = &x;
     else

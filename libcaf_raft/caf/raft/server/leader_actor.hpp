@@ -7,6 +7,7 @@
 #include <list>
 #include <optional>
 #include <set>
+#include <variant>
 
 namespace caf::raft {
 
@@ -107,6 +108,15 @@ private:
 
   // -- heartbeats and reads ---------------------------------------------------
 
+  using held_answer = std::variant<change_result, transfer_result>;
+
+  /// Stands for one of `held_answers_` among the reads.
+  static constexpr core::requester reader_for_answer{};
+
+  /// For a success that no commit or election confirms. It counts as a read, and becomes
+  /// `no_leader` if the tenure ends first.
+  void reply_if_still_leading(server_id to, held_answer answer);
+  void send_held_answer(errc code);
   void on_heartbeat_due();
   void tell_catalog_of_lag(time_point time);
   void ask_for_reads();
@@ -131,11 +141,7 @@ private:
 
   // -- leader_reconfiguration.cpp ---------------------------------------------
 
-  /// Stands for one of `unconfirmed_changes_` among the reads.
-  static constexpr core::requester reader_for_change{};
-
   void change_members();
-  void confirm_change(errc code);
   entry_id append_members(configuration conf);
 
   // -- leader_handover.cpp ----------------------------------------------------
@@ -153,8 +159,8 @@ private:
   changes changed_{.members = true, .log = true};
   /// The value of `core::is_settled` when the members were last looked at.
   bool is_settled_ = false;
-  /// The answers to changes that leave the members as they are, and their receivers.
-  std::list<std::pair<server_id, change_result>> unconfirmed_changes_;
+  /// With their receivers, in the order of their reads.
+  std::list<std::pair<server_id, held_answer>> held_answers_;
 
   /// The frame that was encoded last. The next follower usually gets the same
   /// one.

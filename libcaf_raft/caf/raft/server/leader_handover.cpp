@@ -28,6 +28,10 @@ void leader_state::on(const request_transfer& msg) {
   if (is_stop && leader_.transfer_in_progress)
     return;
   transfer_result result{own.me, own.term, msg.id, errc::none, server_id{}};
+  if (msg.to == own.me.id) {
+    result.to = msg.to;
+    return reply_if_still_leading(msg.from.id, std::move(result));
+  }
   if (auto to = begin_transfer(msg.to)) {
     result.to = *to;
   } else {

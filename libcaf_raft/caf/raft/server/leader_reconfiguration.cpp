@@ -26,20 +26,10 @@ void leader_state::on(const request_change& msg) {
       result.entry = append_members(std::move(*begun->append));
   }
   result.newest = leader_.state.log.newest_configuration().index;
-  if (!begun || result.entry.index || msg.what.dry_run)
-    return reply(msg.from.id, std::move(result));
-  // No commit shows that these members are still the present ones, so this is a read.
-  unconfirmed_changes_.emplace_back(msg.from.id, std::move(result));
-  leader_.reads.add(reader_for_change);
-  changed_.reads = true;
-}
-
-/// @param code Of the read for the oldest of `unconfirmed_changes_`.
-void leader_state::confirm_change(errc code) {
-  auto [to, result] = std::move(unconfirmed_changes_.front());
-  unconfirmed_changes_.pop_front();
-  result.code = code;
-  reply(to, std::move(result));
+  if (begun && !result.entry.index)
+    reply_if_still_leading(msg.from.id, std::move(result));
+  else
+    reply(msg.from.id, std::move(result));
 }
 
 void leader_state::on(const member_seen& msg) {

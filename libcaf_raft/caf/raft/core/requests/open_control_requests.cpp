@@ -44,7 +44,11 @@ void open_requests::decided(const change_result& msg) {
 
 void open_requests::decided(const transfer_result& msg) {
   auto i = take_answer(open_kind::transfer, msg.id, msg.code);
-  if (i && msg.code != errc::none) {
+  if (i && msg.code == errc::rejected && msg.from.id
+      && msg.from.id == (*i)->details->successor) {
+    // A leader with 0.3.0 refuses a transfer to itself.
+    finish(*i, errc::none);
+  } else if (i && msg.code != errc::none) {
     finish(*i, msg.code).text = msg.text;
   } else if (i) {
     (*i)->details->successor = msg.to;
@@ -111,12 +115,17 @@ void open_requests::settle_change(iterator i) {
       take_back(i);
     }
   }
-  if (i->stage != request_stage::confirmed || committed_.value == nullptr
-      || committed_.index < i->entry.index || is_joint(*committed_.value))
+  if (i->stage != request_stage::confirmed || !is_complete(*i))
     return;
   if (!i->details->wait_for_voters
       || has_voters(*committed_.value, i->details->what))
     finish(i, errc::none);
+}
+
+/// Until a joint configuration has been left, the group still needs its former voters.
+bool open_requests::is_complete(const request& x) const {
+  return committed_.value != nullptr && committed_.index >= x.entry.index
+         && !is_joint(*committed_.value);
 }
 
 } // namespace caf::raft::core

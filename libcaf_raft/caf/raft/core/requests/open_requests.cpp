@@ -42,7 +42,9 @@ void open_requests::add(new_request&& x) {
     i->mode.kind = read_as::kind::local;
   if (is_control_request(i->kind)) {
     ++control_requests_;
-    settle(i);
+    // The successor may only seem to lead. It has to say so itself.
+    if (i->kind != open_kind::transfer)
+      settle(i);
   } else if (i->kind != open_kind::command
              && i->mode.kind != read_as::kind::linearizable) {
     begin_read(i);
@@ -404,9 +406,9 @@ ended_request& open_requests::finish(iterator i, errc code) {
 /// Ends an unfinished request: as `no_leader` if it certainly changed nothing,
 /// else as `outcome_unknown`.
 ended_request& open_requests::give_up(iterator i) {
-  // A committed change is made: learners are promoted without the client.
+  // Learners are promoted without the client.
   if (i->kind == open_kind::change && i->stage == request_stage::confirmed)
-    return finish(i, errc::none);
+    return finish(i, is_complete(*i) ? errc::none : errc::outcome_unknown);
   auto may_be_done = i->stage == request_stage::sent
                      || i->stage == request_stage::accepted;
   return finish(i, may_be_done ? errc::outcome_unknown : errc::no_leader);

@@ -396,6 +396,7 @@ private:
   void settle_control_requests();
   void settle(iterator i);
   void settle_change(iterator i);
+  bool is_complete(const request& x) const;
 
   // -- all requests -----------------------------------------------------------
 
