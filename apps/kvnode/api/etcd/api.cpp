@@ -269,9 +269,9 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
   if (client.refusal && client.refusal->code == grpc_code::permission_denied
       && x.json_path == "kv/range")
     return served_by<deny_range>(std::move(start));
-  if (client.refusal && client.refusal->refusal == token_is_invalid
-      && x.json_path == "watch" && !start.is_json && start.facts.has_users())
-    return refuse_watches(std::move(start));
+  if (client.refusal && !client.refusal->refusal.empty()
+      && x.json_path == "watch" && !start.is_json)
+    return refuse_watches(std::move(start), *client.refusal);
   if (client.refusal)
     return refuse_call(std::move(start), *client.refusal);
   if (start.token) {

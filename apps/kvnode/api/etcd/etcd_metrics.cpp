@@ -2,6 +2,7 @@
 
 #include "kvnode/api/etcd/api.hpp"
 #include "kvnode/api/etcd/etcd_version.hpp"
+#include "kvnode/api/etcd/rpc.hpp"
 #include "kvnode/capacity/capacity_watch.hpp"
 
 #include <caf/raft/http/http_counters.hpp>
@@ -10,7 +11,6 @@
 
 #include <unistd.h>
 
-#include <array>
 #include <chrono>
 #include <ctime>
 #include <filesystem>
@@ -193,24 +193,6 @@ private:
 
 // -- gRPC ---------------------------------------------------------------------
 
-constexpr std::array<std::string_view, 17> code_names{"OK",
-                                                      "Canceled",
-                                                      "Unknown",
-                                                      "InvalidArgument",
-                                                      "DeadlineExceeded",
-                                                      "NotFound",
-                                                      "AlreadyExists",
-                                                      "PermissionDenied",
-                                                      "ResourceExhausted",
-                                                      "FailedPrecondition",
-                                                      "Aborted",
-                                                      "OutOfRange",
-                                                      "Unimplemented",
-                                                      "Internal",
-                                                      "Unavailable",
-                                                      "DataLoss",
-                                                      "Unauthenticated"};
-
 void add_ends(raft::metric& to, const label_list& labels, method_counts calls) {
   // Dashboards subtract the ended streams from the started ones, and Prometheus sees no
   // increase in a series that begins with a burst.
@@ -220,8 +202,7 @@ void add_ends(raft::metric& to, const label_list& labels, method_counts calls) {
       calls.ended.try_emplace(code, 0);
   for (auto [code, count] : calls.ended) {
     to.samples.push_back({labels, static_cast<double>(count)});
-    to.samples.back().labels.emplace_back(
-      "grpc_code", code_names.at(static_cast<size_t>(code)));
+    to.samples.back().labels.emplace_back("grpc_code", name_of(code));
   }
 }
 

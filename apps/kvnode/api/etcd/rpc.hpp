@@ -26,6 +26,9 @@ struct rpc_error {
   bool is_outcome_unknown = false;
 };
 
+/// Returns the name that Go gives to a code.
+std::string_view name_of(grpc_code x);
+
 /// Returns the error with etcd's text.
 rpc_error error_of(store_error x);
 

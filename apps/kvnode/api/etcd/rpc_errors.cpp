@@ -7,6 +7,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include <array>
+
 namespace kvnode::etcd {
 
 namespace {
@@ -148,6 +150,27 @@ rpc_error error_of(raft::errc x, std::string_view reason) {
   auto result = as_etcd(unavailable, "request timed out");
   result.is_outcome_unknown = true;
   return result;
+}
+
+std::string_view name_of(grpc_code x) {
+  static constexpr std::array names{"OK",
+                                    "Canceled",
+                                    "Unknown",
+                                    "InvalidArgument",
+                                    "DeadlineExceeded",
+                                    "NotFound",
+                                    "AlreadyExists",
+                                    "PermissionDenied",
+                                    "ResourceExhausted",
+                                    "FailedPrecondition",
+                                    "Aborted",
+                                    "OutOfRange",
+                                    "Unimplemented",
+                                    "Internal",
+                                    "Unavailable",
+                                    "DataLoss",
+                                    "Unauthenticated"};
+  return names.at(static_cast<size_t>(x));
 }
 
 rpc_error invalid_token() {

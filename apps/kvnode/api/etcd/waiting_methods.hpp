@@ -10,9 +10,9 @@ namespace kvnode::etcd {
 
 std::unique_ptr<call> open_watch(rpc_start start);
 
-/// For a client whose token is invalid: cancels each watch, as etcd does. If the stream
-/// failed instead, some clients would open it again with the same token, without end.
-std::unique_ptr<call> refuse_watches(rpc_start start);
+/// For a client that is not let in: cancels its first watch, as etcd does, and then fails the
+/// stream. Node's client notices only the former, and Python's only the latter.
+std::unique_ptr<call> refuse_watches(rpc_start start, rpc_error error);
 
 std::unique_ptr<call> open_lock(rpc_start start);
 std::unique_ptr<call> open_unlock(rpc_start start);

@@ -25,9 +25,6 @@ constexpr int64_t no_watch = -1;
 constexpr std::string_view denied_reason
   = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
-constexpr std::string_view invalid_token_reason
-  = "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token";
-
 constexpr size_t fragment_bytes = 2 << 20;
 
 /// A client that asks for fragments is ready for large responses.
@@ -142,27 +139,29 @@ void refuse_watch(rpc& stream, version_t revision, std::string_view reason) {
   stream.reply(x);
 }
 
-class stream_without_session final : public rpc {
+class refused_stream final : public rpc {
 public:
-  using rpc::rpc;
+  refused_stream(rpc_start start, rpc_error error)
+    : rpc(std::move(start)),
+      error_(std::move(error)) {
+    // nop
+  }
 
   void on_end_of_input() override {
-    fail(invalid_token());
+    fail(error_);
   }
 
 private:
   void on_request(std::string_view bytes) override {
     pb::WatchRequest request;
-    if (!parse(bytes, request) || !request.has_create_request())
-      return;
-    if (!start_.channel.has_room())
-      return fail(invalid_token());
-    if (!std::exchange(has_refused_, true))
-      audit_refusal(token_is_invalid);
-    refuse_watch(*this, {}, invalid_token_reason);
+    if (parse(bytes, request) && request.has_create_request())
+      refuse_watch(*this, {},
+                   fmt::format("rpc error: code = {} desc = {}",
+                               name_of(error_.code), error_.text));
+    fail(error_);
   }
 
-  bool has_refused_ = false;
+  rpc_error error_;
 };
 
 // -- the stream ---------------------------------------------------------------
@@ -507,8 +506,8 @@ std::unique_ptr<call> open_watch(rpc_start start) {
   return std::make_unique<watch_stream>(std::move(start));
 }
 
-std::unique_ptr<call> refuse_watches(rpc_start start) {
-  return std::make_unique<stream_without_session>(std::move(start));
+std::unique_ptr<call> refuse_watches(rpc_start start, rpc_error error) {
+  return std::make_unique<refused_stream>(std::move(start), std::move(error));
 }
 
 } // namespace kvnode::etcd

@@ -343,22 +343,27 @@ TEST_CASE_FIXTURE(users_fixture, "a request on a stream renews its session") {
   CHECK(store.content->users()->take_renewals(10).size() == 1);
 }
 
-TEST_CASE_FIXTURE(users_fixture, "without a session, each watch is cancelled") {
+TEST_CASE_FIXTURE(users_fixture,
+                  "a stranger's watch is cancelled before its stream fails") {
   now += 2 * facts->logins.session_time;
-  fake_channel to{store, nullptr};
   pb::WatchRequest request;
   request.mutable_create_request()->set_key("a");
-  auto stream = methods({"/etcdserverpb.Watch/Watch", token}, to);
-  for (size_t count : {1, 2}) {
+  auto reason_for = [&](std::string_view session, grpc_code code) {
+    fake_channel to{store, nullptr};
+    auto stream = methods({"/etcdserverpb.Watch/Watch", session}, to);
     stream->on_message(request.SerializeAsString());
     to.settle();
-    REQUIRE(to.sent.size() == count);
+    CHECK(to.end == code);
     pb::WatchResponse x;
-    REQUIRE(x.ParseFromString(to.sent.back()));
+    REQUIRE(x.ParseFromString(to.sent.at(0)));
     CHECK((x.created() && x.canceled()));
-    CHECK(x.cancel_reason().ends_with("etcdserver: invalid auth token"));
-  }
-  CHECK(!to.end);
+    return x.cancel_reason();
+  };
+  CHECK(reason_for(token, grpc_code::unauthenticated)
+        == "rpc error: code = Unauthenticated desc = etcdserver: invalid auth "
+           "token");
+  CHECK(reason_for("", grpc_code::invalid_argument)
+          .ends_with("user name is empty"));
 }
 
 TEST_CASE_FIXTURE(users_fixture, "a watch outlasts the switch of users") {
