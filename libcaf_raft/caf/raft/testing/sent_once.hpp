@@ -48,7 +48,7 @@ public:
   }
 
   /// How many snapshots one after the other a leader gave up for a newer one
-  /// before a member had all of them.
+  /// before a member had all of them. Those for which it had no room do not count.
   size_t most_given_up() const {
     return most_given_up_;
   }
@@ -105,6 +105,8 @@ private:
   struct transfer {
     stream of;
     bool is_finished = true;
+    /// The member has no room for it, so a newer snapshot is worth a try.
+    bool is_refused = false;
     size_t given_up = 0;
   };
 

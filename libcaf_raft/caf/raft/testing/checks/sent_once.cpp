@@ -85,6 +85,10 @@ void sent_once::on_gone(uint64_t number) {
 }
 
 void sent_once::forget_chunks(group_id group, const install_result& refusal) {
+  auto& present = transfers_[{group, refusal.from.id, refusal.tenure}];
+  if (refusal.code == errc::no_space
+      && present.of.snapshot == refusal.last.index)
+    present.is_refused = true;
   std::erase_if(times_sent_, [&](auto& x) {
     auto& of = x.first;
     return of.group == group && of.to == refusal.from.id
@@ -120,11 +124,12 @@ void sent_once::count_given_up(const stream& of, bool is_last) {
   auto& present = transfers_[{of.group, of.to, of.tenure}];
   if (present.of != of) {
     // A member that connects again may have lost its directory.
-    auto is_given_up = !present.is_finished
+    auto is_given_up = !present.is_finished && !present.is_refused
                        && present.of.connection == of.connection;
     present.given_up = is_given_up ? present.given_up + 1 : 0;
     most_given_up_ = std::max(most_given_up_, present.given_up);
     present.of = of;
+    present.is_refused = false;
   }
   present.is_finished = is_last;
 }

@@ -350,6 +350,8 @@ void sim_cluster::stop(server_id at, group_id group, timespan time_left,
 }
 
 void sim_cluster::drain(server_id id, bool on, action then) {
+  if (then)
+    then = [this, then] { call_back(then); };
   process(id).drain(on, std::move(then));
 }
 
