@@ -1,5 +1,6 @@
 #include "caf/raft/core/membership.hpp"
 
+#include "core/fixture.hpp"
 #include "core/open_requests_fixture.hpp"
 
 using namespace caf::raft;
@@ -92,6 +93,19 @@ TEST_CASE(
     x.open.close();
     CHECK(x.code() == errc::outcome_unknown);
   }
+}
+
+TEST_CASE("a member that hears of its removal knows that its change is done") {
+  sent_control_request x{open_kind::change};
+  x.append_change(at(1, 1));
+  auto joint = std::make_shared<configuration>(conf({2, 3}, {1, 2, 3}));
+  joint->removed = {server_id{1}};
+  x.open.committed({index_t{1}, joint}, {at(1, 1)});
+  x.open.removed(index_t{2});
+  auto ended = x.open.take_ended();
+  REQUIRE(ended.size() == 1);
+  CHECK(ended[0].code == errc::none);
+  CHECK(ended[0].members.value->members.size() == 2);
 }
 
 TEST_CASE("a change whose entry was replaced is sent again") {

@@ -66,9 +66,8 @@ command_result list_members(options opts, const environment& env) {
   if (body.at("members").empty())
     return {outcome::not_done, "the member that answered is in no cluster yet"};
   if (!found.answer.version)
-    env.warn(
-      "this list is not committed yet, and may be undone. Keep the former "
-      "members running");
+    env.warn("this list is not known to be committed. If you have just changed "
+             "it, keep the former members running");
   return print_read(env, opts.json ? json_line(body)
                                    : members_table(body.at("members")));
 }

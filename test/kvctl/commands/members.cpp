@@ -55,7 +55,7 @@ TEST_CASE("a list of members without an ETag comes with a warning") {
   stage x{{success(R"({"index":4,"members":[{"id":2}]})")}};
   x.endpoints = "h:1";
   x.run({"member", "list", "--json"});
-  CHECK(x.warnings.at(0).starts_with("this list is not committed yet"));
+  CHECK(x.warnings.at(0).starts_with("this list is not known to be"));
 }
 
 TEST_CASE("a member without a cluster gives no list of members") {

@@ -196,6 +196,7 @@ void server_state::on_removed(index_t at) {
   if (removed_at_ || !joined_.is_meant(env_.me.id, at))
     return;
   removed_at_ = at;
+  open_.removed(at);
   env_.say.say(env_.catalog ? log_level::info : log_level::warning,
                "this member was removed by the configuration at index "
                  + to_string(at) + " and stops");

@@ -67,6 +67,20 @@ void open_requests::committed(placed_configuration newest,
     reached_.clear();
 }
 
+/// The joint configuration that precedes the removal has been left.
+void open_requests::removed(index_t at) {
+  if (committed_.value == nullptr || !is_joint(*committed_.value)
+      || committed_.index >= at)
+    return;
+  auto last = std::make_shared<configuration>(leave_joint(*committed_.value));
+  if (!is_removed(*last, me_))
+    return;
+  for (auto i : all_control_requests())
+    if (i->kind == open_kind::change && i->stage == request_stage::confirmed
+        && i->entry.index <= committed_.index)
+      finish(i, errc::none).members = {at, last};
+}
+
 bool open_requests::delays_stop() const {
   auto is_awaited = [this](iterator i) {
     return i->kind == open_kind::change

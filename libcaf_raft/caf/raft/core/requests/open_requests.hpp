@@ -290,6 +290,9 @@ public:
   void committed(placed_configuration newest,
                  const std::vector<entry_id>& reached);
 
+  /// This member was removed by a committed configuration, which it may never get.
+  void removed(index_t at);
+
   /// These entries may be applied. Some may be ours although the leader has not
   /// answered yet.
   void released(const release& entries) {
