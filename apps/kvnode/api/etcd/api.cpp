@@ -237,6 +237,13 @@ checked_token check_caller(const server_facts& facts, const method& wanted,
   return result;
 }
 
+client_library library_of(std::string_view user_agent) {
+  auto has = [&](std::string_view x) { return user_agent.find(x) != x.npos; };
+  return has("grpc-node")     ? client_library::node
+         : has("grpc-python") ? client_library::python
+                              : client_library::other;
+}
+
 bool may_write(const method& x) {
   return x.role > reader || x.json_path == "kv/txn";
 }
@@ -270,7 +277,7 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
       && x.json_path == "kv/range")
     return served_by<deny_range>(std::move(start));
   if (client.refusal && !client.refusal->refusal.empty()
-      && x.json_path == "watch" && !start.is_json)
+      && x.json_path == "watch" && start.library == client_library::node)
     return refuse_watches(std::move(start), *client.refusal);
   if (client.refusal)
     return refuse_call(std::move(start), *client.refusal);
@@ -399,11 +406,13 @@ grpc_opener grpc_methods(std::shared_ptr<const server_facts> facts) {
     if (found == nullptr)
       return nullptr;
     channel.count_as(static_cast<size_t>(found - all_methods));
-    return open_method(
-      *found,
-      check_caller(*facts, *found, head.token.value_or(""), head.certified_name,
-                   false),
-      {.channel = channel, .facts = *facts, .needs_leader = head.needs_leader});
+    return open_method(*found,
+                       check_caller(*facts, *found, head.token.value_or(""),
+                                    head.certified_name, false),
+                       {.channel = channel,
+                        .facts = *facts,
+                        .needs_leader = head.needs_leader,
+                        .library = library_of(head.user_agent)});
   };
 }
 

@@ -41,6 +41,9 @@ rpc_error invalid_token();
 /// Returns an error as the JSON gateway answers it.
 http_answer json_error(const rpc_error& x, bool is_stream);
 
+/// The libraries whose watches need special care (docs/store/etcd.md).
+enum class client_library : uint8_t { other, node, python };
+
 /// Everything that a method is opened with.
 struct rpc_start {
   call_channel& channel;
@@ -58,6 +61,7 @@ struct rpc_start {
   std::shared_ptr<const token_entry> token{};
   /// The path of the method, for the audit log.
   std::string_view method{};
+  client_library library = client_library::other;
 };
 
 /// The base of all methods. It gives `on_request` each message, or each object of

@@ -10,8 +10,8 @@ namespace kvnode::etcd {
 
 std::unique_ptr<call> open_watch(rpc_start start);
 
-/// For a client that is not let in: cancels its first watch, as etcd does, and then fails the
-/// stream. Node's client notices only the former, and Python's only the latter.
+/// Cancels the first watch of a stream, and then fails it. Only for Node's client, which opens
+/// a failed stream again without telling its program. Go's client would deadlock.
 std::unique_ptr<call> refuse_watches(rpc_start start, rpc_error error);
 
 std::unique_ptr<call> open_lock(rpc_start start);

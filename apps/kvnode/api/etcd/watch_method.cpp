@@ -190,7 +190,7 @@ public:
   /// Clients go on at another member, or at this one after its start.
   void on_stop() override {
     for (auto& [id, x] : watchers_)
-      if (x.progress() > x.told)
+      if (takes_progress(x) && x.progress() > x.told)
         send_progress(x);
     rpc::on_stop();
   }
@@ -427,6 +427,11 @@ private:
     }
   }
 
+  /// Python's client fails at an empty response that it has not asked for.
+  bool takes_progress(const watcher& x) const {
+    return x.wants_progress || start_.library != client_library::python;
+  }
+
   void send_progress(int64_t id, version_t revision) {
     shown_ = std::max(shown_, revision);
     reply(response(id, revision));
@@ -473,7 +478,8 @@ private:
     for (auto& [id, x] : watchers_) {
       // Otherwise a quiet watch would soon resume before the history.
       auto is_due = x.wants_progress
-                    || (present.compacted && x.told < present.compacted + half
+                    || (takes_progress(x) && present.compacted
+                        && x.told < present.compacted + half
                         && x.told < x.progress());
       if (!is_due || x.quiet_for < start_.facts.progress_interval)
         continue;

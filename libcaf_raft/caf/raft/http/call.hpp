@@ -3,6 +3,7 @@
 // A call is a request of a client while it is served. It comes by gRPC or by a route,
 // and lives on the thread of its connection.
 
+#include "caf/raft/detail/bindings.hpp"
 #include "caf/raft/http/group_request.hpp"
 #include "caf/raft/http/http_message.hpp"
 
@@ -226,6 +227,9 @@ struct grpc_head {
   bool needs_leader = false;
   /// As in `connection_facts`.
   std::string_view certified_name{};
+  std::string_view user_agent{};
+
+  CAF_RAFT_ALL_MEMBERS(path, token, needs_leader, certified_name, user_agent)
 };
 
 /// Returns null for an unknown method.
@@ -233,3 +237,5 @@ using grpc_opener
   = std::function<std::unique_ptr<call>(const grpc_head&, call_channel&)>;
 
 } // namespace caf::raft::admin
+
+CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::grpc_head, 4)

@@ -18,7 +18,7 @@ bool passes(int (*check)(const uint8_t*, size_t), std::string_view x) {
 } // namespace
 
 void http2_head::clear() {
-  for (auto* x : {&method, &path, &authority, &lines})
+  for (auto* x : {&method, &path, &authority, &lines, &user_agent})
     x->clear();
   for (auto* x : {&has_length, &has_invalid_line, &has_token, &needs_leader,
                   &has_grpc_content})
@@ -38,6 +38,8 @@ void http2_head::add(std::string_view name, std::string_view value,
     has_grpc_content = is_grpc_content(value);
   } else if (name == "grpc-timeout") {
     timeout = parse_grpc_timeout(value);
+  } else if (name == "user-agent") {
+    user_agent = value;
   } else if (name == "hasleader") {
     needs_leader = value == "true";
   } else if (name == "token" || (name == "authorization" && !has_token)) {

@@ -43,6 +43,7 @@ struct http2_head {
 
   std::optional<timespan> timeout{};
   bool needs_leader = false;
+  std::string user_agent{};
   bool has_grpc_content = false;
 };
 

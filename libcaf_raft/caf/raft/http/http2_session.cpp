@@ -237,8 +237,8 @@ void http2_session::open(int32_t id, bool has_body) {
   auto& stream = calls_.add<grpc_stream>(*this, id);
   grpc_head known{.path = head_.path,
                   .needs_leader = head_.needs_leader,
-                  .certified_name
-                  = owner_.facts_of_connection().certified_name};
+                  .certified_name = owner_.facts_of_connection().certified_name,
+                  .user_agent = head_.user_agent};
   if (head_.has_token)
     known.token = head_.token;
   stream.open(known, head_.timeout);

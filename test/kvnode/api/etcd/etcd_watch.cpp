@@ -40,13 +40,15 @@ struct stream_fixture : testing::waiting_fixture {
     open({});
   }
 
-  void open(std::string prefix, bool is_json = false) {
+  void open(std::string prefix, bool is_json = false,
+            client_library library = client_library::other) {
     stream = &connect();
     stream->served = open_watch({.channel = stream->channel,
                                  .facts = facts,
                                  .is_json = is_json,
                                  .is_stream = true,
-                                 .prefix = std::move(prefix)});
+                                 .prefix = std::move(prefix),
+                                 .library = library});
   }
 
   void send(std::string_view json) {
@@ -267,6 +269,21 @@ TEST_CASE_FIXTURE(stream_fixture, "a quiet watch learns where it can resume") {
     CHECK(after_two_ticks() == "#0 @5;");
     CHECK(after_two_ticks() == "");
   }
+}
+
+TEST_CASE_FIXTURE(stream_fixture,
+                  "Python gets no progress that it has not asked for") {
+  open({}, false, client_library::python);
+  create(R"("key":"YQ==")");
+  heard();
+  put("b");
+  run(compact_history{version_t{2}});
+  put("b");
+  settle();
+  stream->served->on_alarm();
+  stream->served->on_alarm();
+  stream->served->on_stop();
+  CHECK(heard() == "");
 }
 
 TEST_CASE_FIXTURE(stream_fixture,

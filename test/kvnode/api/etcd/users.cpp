@@ -343,17 +343,24 @@ TEST_CASE_FIXTURE(users_fixture, "a request on a stream renews its session") {
   CHECK(store.content->users()->take_renewals(10).size() == 1);
 }
 
-TEST_CASE_FIXTURE(users_fixture,
-                  "a stranger's watch is cancelled before its stream fails") {
+TEST_CASE_FIXTURE(
+  users_fixture,
+  "only Node's watch is cancelled before its stream is refused") {
   now += 2 * facts->logins.session_time;
   pb::WatchRequest request;
   request.mutable_create_request()->set_key("a");
+  std::string_view agent = "grpc-node-js/1.8.0";
   auto reason_for = [&](std::string_view session, grpc_code code) {
     fake_channel to{store, nullptr};
-    auto stream = methods({"/etcdserverpb.Watch/Watch", session}, to);
+    auto stream = methods({.path = "/etcdserverpb.Watch/Watch",
+                           .token = session,
+                           .user_agent = agent},
+                          to);
     stream->on_message(request.SerializeAsString());
     to.settle();
     CHECK(to.end == code);
+    if (to.sent.empty())
+      return std::string{};
     pb::WatchResponse x;
     REQUIRE(x.ParseFromString(to.sent.at(0)));
     CHECK((x.created() && x.canceled()));
@@ -364,6 +371,8 @@ TEST_CASE_FIXTURE(users_fixture,
            "token");
   CHECK(reason_for("", grpc_code::invalid_argument)
           .ends_with("user name is empty"));
+  agent = "grpc-go/1.33.3";
+  CHECK(reason_for("", grpc_code::invalid_argument) == "");
 }
 
 TEST_CASE_FIXTURE(users_fixture, "a watch outlasts the switch of users") {
