@@ -16,7 +16,7 @@ bool see_version(key_state& state, uint64_t version) {
   return true;
 }
 
-/// Whether an unknown version can be this one.
+/// Learns the version of a write that got no answer. Returns false if it is impossible.
 bool reveal_version(key_state& state, uint64_t version) {
   if (version == 0)
     return true;

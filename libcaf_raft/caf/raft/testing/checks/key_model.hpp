@@ -17,7 +17,7 @@ struct key_state {
   uint64_t version = 0;
   /// The highest version seen so far.
   uint64_t newest = 0;
-  /// What mismatches have shown that an unknown version is not.
+  /// While `version` is unknown: the versions that failed conditions have excluded.
   std::set<uint64_t> ruled_out{};
 
   bool operator==(const key_state&) const = default;
