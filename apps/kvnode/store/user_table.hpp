@@ -70,7 +70,7 @@ public:
   std::optional<user_identity> find_user(std::string_view name) const;
 
   /// A session ends at its date, or when this member has known it for the session time
-  /// without a renewal. So a wrong clock can shorten a session, but not prolong it.
+  /// without a renewal. This limits how far a wrong clock can prolong it.
   /// @param now In seconds since 1970.
   std::optional<user_identity> find_session(std::string_view hash, uint64_t now,
                                             const login_settings& cfg) const;
