@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <malloc.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
@@ -83,6 +84,11 @@ int run(const argument_list& args, const sigset_t& signals) {
   environment variables = [](const char* name) { return std::getenv(name); };
   auto opts = options_of(args, variables);
   set_log_style({opts.format, opts.node.id});
+  for (const auto& x : unknown_variables(variable_names()))
+    tell(STDERR_FILENO, raft::log_level::warning,
+         fmt::format("the variable {} is ignored, since kvnode has no such "
+                     "option",
+                     x));
   if (!can_start_threads_of_member())
     return complain(no_threads_text);
   prepare_rebuild(opts.node, args, piped_config_of(opts));

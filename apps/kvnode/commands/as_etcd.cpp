@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstring>
 #include <filesystem>
 #include <iterator>
 
@@ -33,13 +32,6 @@ kvnode does the same if it is started under the name etcd. Its further options
 can be set by the KVNODE_* variables.
 
 )";
-
-std::vector<std::string> variable_names() {
-  std::vector<std::string> result;
-  for (auto* i = environ; *i != nullptr; ++i)
-    result.emplace_back(*i, std::strcspn(*i, "="));
-  return result;
-}
 
 void make_data_dir(const flag_set& flags) {
   namespace fs = std::filesystem;

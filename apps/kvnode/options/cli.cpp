@@ -259,6 +259,14 @@ alone means milliseconds or bytes.
 KVNODE_DATA_DIR sets --data-dir, and likewise for all options. The command line
 takes precedence over variables, and these over the file.)";
 
+option_rows all_rows(options& xs) {
+  option_rows result;
+  for (auto rows : {member_rows, http_rows, store_rows, backup_rows,
+                    security_rows, access_rows, raft_rows, log_rows})
+    std::ranges::move(rows(xs), std::back_inserter(result));
+  return result;
+}
+
 } // namespace
 
 raft::result_of<options>
@@ -269,12 +277,9 @@ parse_command_line(const argument_list& args, const environment& variables,
   option_table table{
     .command = "kvnode",
     .purpose = "kvnode: a replicated key-value store with an HTTP interface",
-    .rows = {},
+    .rows = all_rows(result),
     .footer = commands + about_values,
     .is_main = true};
-  for (auto rows : {member_rows, http_rows, store_rows, backup_rows,
-                    security_rows, access_rows, raft_rows, log_rows})
-    std::ranges::move(rows(result), std::back_inserter(table.rows));
   try {
     read_arguments(table, args, variables, [&](const option_list& given) {
       result.given = given;
@@ -283,6 +288,16 @@ parse_command_line(const argument_list& args, const environment& variables,
   } catch (const invalid_option& ex) {
     return raft::failure{raft::errc::invalid_argument, ex.what()};
   }
+  return result;
+}
+
+std::vector<std::string>
+unknown_variables(const std::vector<std::string>& names) {
+  auto result = own_variables(names);
+  std::erase(result, variable_for("--config"));
+  options unused;
+  for (const auto& x : all_rows(unused))
+    std::erase(result, variable_for(x.name));
   return result;
 }
 

@@ -123,6 +123,10 @@ raft::result_of<options>
 parse_command_line(const argument_list& args, const environment& variables = {},
                    const std::string& commands = {}, options defaults = {});
 
+/// Returns the names that look like those of kvnode's variables, but set no option.
+std::vector<std::string>
+unknown_variables(const std::vector<std::string>& names);
+
 /// Returns the file of `--config` if it can be read only once; otherwise nothing.
 std::string piped_config_of(const options& opts);
 
