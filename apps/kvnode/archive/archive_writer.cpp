@@ -49,6 +49,7 @@ void writer::attempt(raft::wall_time now, F f) {
     next_ = {};
     last_known_.reset();
     openings_.last = now;
+    counts_.failure = ex.what();
     // The names of files differ from one attempt to the next.
     auto* error = dynamic_cast<const std::system_error*>(&ex);
     std::string kind = error != nullptr ? error->code().message() : ex.what();
@@ -93,7 +94,12 @@ void writer::take(applied_page page, raft::wall_time now) {
   if (is_standing_by_ && inspections_.is_due(now))
     inspect(page.applied, now);
   else if (next_ > page.applied && has_current_base(files_) && !check_)
-    counts_.complete_at = now;
+    set_complete(now);
+}
+
+void writer::set_complete(raft::wall_time at) {
+  counts_.complete_at = at;
+  counts_.failure.clear();
 }
 
 /// The member that has the lock may hang. It is always a little behind, so this looks for
@@ -104,7 +110,7 @@ void writer::inspect(raft::index_t applied, raft::wall_time now) {
   try {
     if (auto files = list(path_); then && has_current_base(files)
                                   && last_index(files, cluster_) >= wanted)
-      counts_.complete_at = *then;
+      set_complete(*then);
   } catch (const std::exception&) {
     // The other member may be removing files. A lasting failure shows in `complete_at`.
   }
@@ -392,6 +398,8 @@ void writer::end_base(const raft::result_of<raft::index_t>& index,
   if (!index) {
     // A single failure is normal, as when a new cluster switches its version.
     auto is_first = !std::exchange(failed_bases_.last, now);
+    if (!is_first)
+      counts_.failure = index.error().text;
     failed_bases_.pause = std::clamp(2 * failed_bases_.pause,
                                      shortest_base_pause, longest_base_pause);
     return cfg_.say(is_first ? raft::log_level::info : raft::log_level::error,

@@ -35,6 +35,8 @@ public:
     raft::wall_time complete_at{};
     uint64_t bytes = 0;
     uint64_t gaps = 0;
+    /// The last failure since `complete_at`; empty if there was none.
+    std::string failure{};
   };
 
   explicit writer(settings cfg) : cfg_(std::move(cfg)) {
@@ -79,6 +81,7 @@ private:
   template <class F>
   void attempt(raft::wall_time now, F f);
 
+  void set_complete(raft::wall_time at);
   bool open(const applied_page& page, raft::wall_time now);
   void find_end(raft::index_t applied, raft::wall_time now);
   void inspect(raft::index_t applied, raft::wall_time now);

@@ -110,9 +110,18 @@ void archiver::keep_base() {
   }
 }
 
-std::vector<raft::metric> archiver::metrics() const {
+writer::numbers archiver::counts() const {
   std::lock_guard guard{mutex_};
-  return archive_metrics(counts_);
+  return counts_;
+}
+
+std::optional<raft::finding> archive_finding(const writer::numbers& counts) {
+  if (counts.failure.empty())
+    return std::nullopt;
+  return raft::finding{
+    "archive_fails", raft::log_level::warning,
+    "This member cannot write its archive: " + counts.failure + ".",
+    "Check the directory of --archive-dir. The member tries again by itself."};
 }
 
 std::vector<raft::metric> archive_metrics(const writer::numbers& counts) {

@@ -3,6 +3,7 @@
 #include "kvnode/archive/archive_writer.hpp"
 #include "kvnode/backup/take_backup.hpp"
 
+#include <caf/raft/explain.hpp>
 #include <caf/raft/metrics.hpp>
 #include <caf/raft/settings.hpp>
 #include <caf/raft/support/countdown.hpp>
@@ -10,12 +11,15 @@
 #include <atomic>
 #include <future>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
 namespace kvnode::archive {
 
 std::vector<raft::metric> archive_metrics(const writer::numbers& counts);
+
+std::optional<raft::finding> archive_finding(const writer::numbers& counts);
 
 /// Keeps the archive of a running member, on a thread of its own. A second thread writes
 /// bases, so that the log is followed meanwhile. The member never waits for either.
@@ -30,7 +34,7 @@ public:
   void finish(raft::timespan limit);
 
   /// For any thread.
-  std::vector<raft::metric> metrics() const;
+  writer::numbers counts() const;
 
 private:
   void run();

@@ -1,6 +1,7 @@
 // Archives of a scripted member, and what can be restored from them.
 
 #include "kvnode/archive/archive_rules.hpp"
+#include "kvnode/archive/archiver.hpp"
 #include "kvnode/support/archive_fixture.hpp"
 #include "kvnode/support/kv_fixture.hpp"
 
@@ -584,9 +585,12 @@ TEST_CASE_FIXTURE(archived_member, "an archive begins again after a failure") {
   }
   CHECK(text(said) == Contains{"the archive is not written"});
   CHECK(writer->counts().complete_at <= before);
+  CHECK(archive::archive_finding(writer->counts()).value().text
+        == Contains{home.path.c_str()});
   fs::remove(home.path);
   now += 3s;
   put_each("ef");
+  CHECK_FALSE(archive::archive_finding(writer->counts()));
   CHECK(keys_at() == "abcdef");
 }
 
