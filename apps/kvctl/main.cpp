@@ -1,6 +1,7 @@
 #include "kvctl/cli/parser.hpp"
 #include "kvctl/commands/families.hpp"
 #include "kvctl/http/http_client.hpp"
+#include "kvctl/system/descriptors.hpp"
 #include "kvctl/system/input.hpp"
 #include "kvctl/text/encoding.hpp"
 
@@ -17,7 +18,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <exception>
-#include <iostream>
+#include <istream>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -27,18 +28,6 @@
 namespace {
 
 using namespace kvctl;
-
-/// Writes everything.
-/// @returns False if that fails; `errno` has the reason.
-bool write_all(int fd, std::string_view text) {
-  while (!text.empty()) {
-    auto n = ::write(fd, text.data(), text.size());
-    if (n < 0 && errno != EINTR)
-      return false;
-    text.remove_prefix(n < 0 ? 0 : static_cast<size_t>(n));
-  }
-  return true;
-}
 
 /// Prints one line to stderr, whatever the text contains.
 void complain(std::string_view text) {
@@ -123,7 +112,6 @@ environment make_environment(const credentials& me) {
   result.warn = &complain;
   result.on_terminal = isatty(STDOUT_FILENO) == 1;
   result.read_stdin = [] { return read_all(STDIN_FILENO); };
-  result.input = &std::cin;
   result.has_address = &has_address;
   return result;
 }
@@ -133,6 +121,9 @@ command_result run(const invocation& x) {
   if (auto problem = open_credentials(x.opts, me); !problem.empty())
     return {outcome::invalid, problem};
   auto env = make_environment(me);
+  descriptor_reader reader{STDIN_FILENO};
+  std::istream input{&reader};
+  env.input = &input;
   auto tls = tls_files_of(x.opts);
   env.has_drained_stdin = std::ranges::any_of(
     std::vector{x.opts.token_file, tls.authority, tls.certificate, tls.key},
@@ -161,8 +152,6 @@ int main(int argc, char** argv) {
   kvnode::reserve_standard_streams();
   // The exit status must tell the outcome even if stdout is closed.
   std::signal(SIGPIPE, SIG_IGN);
-  // Otherwise `std::cin` takes an error for the end of the input.
-  std::ios::sync_with_stdio(false);
   command_result end;
   try {
     end = run(std::vector<std::string>{argv + 1, argv + argc});

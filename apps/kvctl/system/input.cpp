@@ -1,5 +1,7 @@
 #include "kvctl/system/input.hpp"
 
+#include "kvctl/system/descriptors.hpp"
+
 #include <fmt/format.h>
 
 #include <fcntl.h>
@@ -22,13 +24,12 @@ std::optional<std::string> read_all(int fd) {
   std::string result;
   char chunk[64 << 10];
   while (result.size() <= max_value) {
-    auto n = ::read(fd, chunk, sizeof(chunk));
+    auto n = read_some(fd, chunk);
+    if (n < 0)
+      return std::nullopt;
     if (n == 0)
       break;
-    if (n > 0)
-      result.append(chunk, static_cast<size_t>(n));
-    else if (errno != EINTR)
-      return std::nullopt;
+    result.append(chunk, static_cast<size_t>(n));
   }
   return result;
 }
