@@ -101,3 +101,12 @@ TEST_CASE("a timer is set for the next question, the begin and the end of the "
   CHECK(it.lease.next_change(t0 + 900ms) == t0 + 1200ms);
   CHECK_FALSE(it.lease.next_change(t0 + 1200ms));
 }
+
+TEST_CASE("even with a lease of zero, there is a pause between questions") {
+  work_lease lease{0ms};
+  lease.role_is(true, ours, t0);
+  lease.asked(t0);
+  lease.answered(true);
+  CHECK_FALSE(lease.wants_confirmation(t0));
+  CHECK(lease.next_change(t0) == t0 + 1ms);
+}

@@ -4,6 +4,8 @@
 #include "caf/raft/time.hpp"
 #include "caf/raft/types.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 
 namespace caf::raft::core {
@@ -64,7 +66,7 @@ public:
   /// Returns whether to ask now. There is one open question at most.
   bool wants_confirmation(time_point now) const {
     return term_ && !is_open_
-           && (!asked_ || now >= *asked_ + length_ / questions_per_lease);
+           && (!asked_ || now >= *asked_ + pause());
   }
 
   /// The term whose work may run now; none if no work may.
@@ -86,7 +88,7 @@ public:
     if (confirmed_)
       add(*confirmed_ + length_);
     if (asked_ && !is_open_)
-      add(*asked_ + length_ / questions_per_lease);
+      add(*asked_ + pause());
     return result;
   }
 
@@ -94,6 +96,12 @@ private:
   /// How many questions are asked in the time of one lease, if they are answered
   /// at once.
   static constexpr int questions_per_lease = 4;
+
+  /// Between two questions. Without a minimum, a lease of zero would keep a core busy.
+  timespan pause() const {
+    return std::max<timespan>(length_ / questions_per_lease,
+                              std::chrono::milliseconds(1));
+  }
 
   time_point begins_at() const {
     return since_ + length_ + length_ / 3;
