@@ -281,11 +281,11 @@ if(TARGET raft-scenario)
            COMMAND raft-scenario --seed 1 --seconds 1.5 --without crash,wipe
                    --members 3 --groups 1 --clients 2)
   add_test(NAME raft-scenario/shrink
-           COMMAND raft-scenario --seed 1 --seconds 1 --shrink --budget 3)
+           COMMAND raft-scenario --seed 010 --seconds 1 --shrink --budget 3)
   set_tests_properties(raft-scenario/reduced PROPERTIES
                        PASS_REGULAR_EXPRESSION "3 members.*1 group.*2 clients")
   set_tests_properties(raft-scenario/shrink PROPERTIES
-                       PASS_REGULAR_EXPRESSION "seed 1 does not fail")
+                       PASS_REGULAR_EXPRESSION "seed 10 does not fail")
   add_test(NAME raft-scenario/html
            COMMAND raft-scenario --seed 1 --seconds 1 --html run.html)
   set_tests_properties(raft-scenario/html PROPERTIES
@@ -299,6 +299,9 @@ if(TARGET raft-scenario)
   add_test(NAME raft-scenario/nothing COMMAND raft-scenario --html run.html)
   add_test(NAME raft-scenario/full_disk
            COMMAND raft-scenario --seed 1 --seconds 1 --html /dev/full)
+  add_test(NAME raft-scenario/empty COMMAND raft-scenario --check /dev/null)
+  set_tests_properties(raft-scenario/empty PROPERTIES LABELS unit TIMEOUT 60
+                       PASS_REGULAR_EXPRESSION "has no command")
   set_tests_properties(raft-scenario/nothing raft-scenario/full_disk
                        PROPERTIES LABELS unit TIMEOUT 60 WILL_FAIL ON)
   add_test(NAME raft-scenario/file

@@ -8,6 +8,13 @@ using namespace caf::raft::testing;
 
 namespace {
 
+/// CLI11 would take such a number for octal.
+std::string without_leading_zeros(std::string x) {
+  while (x.size() > 1 && x[0] == '0' && x[1] != 'x')
+    x.erase(0, 1);
+  return x;
+}
+
 /// Adds the options that leave out parts of the plan of a seed.
 void describe_reduction(CLI::App& app, CLI::Option* seed, plan_reduction& xs) {
   app
@@ -55,6 +62,7 @@ void describe_options(CLI::App& app, options& xs) {
               "Print only the first difference from the expected output")
     ->needs(file);
   auto* seed = app.add_option("--seed", xs.seed, "The seed of the swarm run")
+                 ->transform(&without_leading_zeros)
                  ->excludes(file);
   describe_reduction(app, seed, xs.without);
   auto* trace

@@ -139,6 +139,13 @@ TEST_CASE("state machines that differ silently are detected by a query") {
   CHECK(found.find("answer a query differently") != std::string::npos);
 }
 
+TEST_CASE("a comparison of no members fails") {
+  sim_cluster sim{cluster_settings{}};
+  sim.start_all();
+  CHECK_THROWS_WITH_AS(same_everywhere(sim, group_id{1}, {}, {}),
+                       doctest::Contains("no member"), invariant_violated);
+}
+
 TEST_CASE("a disk that reports writes as durable too early is detected") {
   cluster_settings cfg;
   sim_cluster sim{cfg};

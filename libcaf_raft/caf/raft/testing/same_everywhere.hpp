@@ -16,8 +16,8 @@ namespace caf::raft::testing {
 /// @param query For the state machine.
 /// @param limit The longest time to wait, in virtual time.
 /// @returns The answer.
-/// @throws invariant_violated if members give different answers, or one is down
-///         or does not answer.
+/// @throws invariant_violated if members give different answers, if one is down
+///         or does not answer, or if the list is empty.
 bytes same_everywhere(sim_cluster& sim, group_id group, const bytes& query,
                       const std::vector<server_id>& members,
                       timespan limit = std::chrono::seconds(10));

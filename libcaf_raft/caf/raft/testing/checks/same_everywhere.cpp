@@ -53,6 +53,8 @@ member_answers ask_each(sim_cluster& sim, group_id group, const bytes& query,
 bytes same_everywhere(sim_cluster& sim, group_id group, const bytes& query,
                       const std::vector<server_id>& members, timespan limit) {
   constexpr auto max_attempts = 100;
+  if (members.empty())
+    complain(sim, "there is no member to compare");
   member_answers found;
   // A timer may fire between the answers of two members.
   auto is_at_rest = false;
@@ -71,7 +73,7 @@ bytes same_everywhere(sim_cluster& sim, group_id group, const bytes& query,
     sim.rules().compare_states(group, members.front(), id);
   if (sim.rules().violation())
     end_run(sim);
-  return found.empty() ? bytes{} : found.begin()->second;
+  return found.begin()->second;
 }
 
 } // namespace caf::raft::testing
