@@ -172,6 +172,7 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
         servers.data_dir(id), servers.list(), option));
       REQUIRE_MESSAGE(restored.code == 0, restored.output);
       CHECK(restored.says("use --on-every-member") == option.empty());
+      CHECK(restored.says("\n    data-dir = " + servers.data_dir(id) + "\n"));
       if (std::smatch found; std::regex_search(
             restored.output, found, std::regex{"--cluster-id ([0-9a-f]+)"}))
         servers.give_arguments(id, {"--join", "--cluster-id", found[1]});

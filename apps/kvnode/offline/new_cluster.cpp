@@ -14,12 +14,20 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <random>
 #include <stdexcept>
 
 namespace kvnode {
 
 namespace {
+
+/// Without this line, the service would start from its former directory.
+std::string line_for_directory(const new_cluster_settings& cfg) {
+  return fmt::format(
+    "    data-dir = {}\n",
+    on_one_line(std::filesystem::absolute(cfg.data_dir).string()));
+}
 
 std::string instructions_for_all(const new_cluster_settings& cfg,
                                  raft::cluster_id cluster) {
@@ -42,8 +50,9 @@ std::string instructions_for_one(const new_cluster_settings& cfg) {
     "    kvnode --id {0} --cluster {1} --data-dir {2}\n"
     "  With systemd, remove join and cluster-id from /etc/kvnode.conf, set "
     "these, then `systemctl start kvnode`:\n"
-    "    id = {0}\n    cluster = {3}\n",
-    cfg.id.value, shell_word(addresses), shell_word(cfg.data_dir), addresses);
+    "    id = {0}\n    cluster = {3}\n{4}",
+    cfg.id.value, shell_word(addresses), shell_word(cfg.data_dir), addresses,
+    line_for_directory(cfg));
 }
 
 /// Returns a cluster id by which the members can tell whether their states are the same.
@@ -135,9 +144,10 @@ std::string how_to_start(const new_cluster_settings& cfg,
     "    kvnode --id {0} --cluster {1} --join --cluster-id {2} --data-dir {3}\n"
     "  With systemd, set these in /etc/kvnode.conf, then `systemctl start "
     "kvnode`:\n"
-    "    id = {0}\n    cluster = {4}\n    join = true\n    cluster-id = {2}\n",
+    "    id = {0}\n    cluster = {4}\n    join = true\n    cluster-id = "
+    "{2}\n{5}",
     id.value, shell_word(addresses), to_string(cluster), shell_word(data_dir),
-    addresses);
+    addresses, id == cfg.id ? line_for_directory(cfg) : "");
 }
 
 raft::result_of<version_t> first_revision(const replayed_store& from,
