@@ -174,3 +174,34 @@ TEST_CASE("options can be read from a file") {
   await("health", [&] { return client.get("/health").status == 200; });
   CHECK(std::filesystem::exists(home.path() + "/data"));
 }
+
+TEST_CASE("a member's directory is no place for the default directory") {
+  temporary_directory home;
+  std::filesystem::create_directory(home.path() + "/log");
+  std::ofstream{home.path() + "/log/data.mdb"} << "a log";
+  command kvnode;
+  kvnode.args = {KVNODE_PATH, "--port", "0", "--cluster",
+                 "127.0.0.1:" + std::to_string(free_port())};
+  kvnode.directory = home.path();
+  kvnode.log = home.path() + "/output";
+  CHECK(process{kvnode}.wait(seconds(20)).value().code == 1);
+  CHECK(contents_of(kvnode.log).find("--data-dir is not set")
+        != std::string::npos);
+  CHECK(!std::filesystem::exists(home.path() + "/kvnode-1"));
+}
+
+TEST_CASE("the log names a misspelled variable, but not its value") {
+  temporary_directory home;
+  command kvnode;
+  kvnode.args = {KVNODE_PATH, "--port", "0", "--cluster",
+                 "127.0.0.1:" + std::to_string(free_port())};
+  kvnode.environment = {"KVNODE_TOKEN=secret"};
+  kvnode.directory = home.path();
+  kvnode.log = home.path() + "/output";
+  process child{kvnode};
+  await("the warning", [&] {
+    return contents_of(kvnode.log).find("KVNODE_TOKEN is ignored")
+           != std::string::npos;
+  });
+  CHECK(contents_of(kvnode.log).find("secret") == std::string::npos);
+}

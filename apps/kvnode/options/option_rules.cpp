@@ -41,11 +41,24 @@ bool was_given(const options& xs, std::string_view name) {
                              [=](auto& x) { return x.first == name; });
 }
 
+/// The service runs in its data directory. If its configuration loses `data-dir`, it must
+/// not begin a second store there.
+void check_default_directory(const std::string& name) {
+  std::error_code ignored;
+  if (std::filesystem::exists("log/data.mdb", ignored)
+      && !std::filesystem::exists(name, ignored))
+    throw invalid_option{"--data-dir is not set, and the working directory "
+                         "belongs to a member. Set --data-dir, to . if this "
+                         "is that member"};
+}
+
 void complete_member(options& xs) {
   check_own_place(xs.node);
   auto usual_name = fmt::format("kvnode-{}", xs.node.id.value);
-  if (!was_given(xs, "--data-dir"))
+  if (!was_given(xs, "--data-dir")) {
+    check_default_directory(usual_name);
     xs.node.data_dir = usual_name;
+  }
   if (!was_given(xs, "--name"))
     xs.name = usual_name;
   if (!was_given(xs, "--http-threads"))
