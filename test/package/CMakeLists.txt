@@ -10,6 +10,8 @@ if(TARGET caf_raft::admin OR TARGET PkgConfig::CAF_RAFT_NGHTTP2)
   message(FATAL_ERROR "A project that does not ask for admin needs its dependencies")
 endif()
 
+# A variable of the project must not hide the component.
+set(admin ON)
 find_package(caf_raft REQUIRED COMPONENTS admin)
 file(GLOB sources ../../examples/counter/*.cpp)
 add_executable(counter ${sources})
