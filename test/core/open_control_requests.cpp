@@ -101,11 +101,13 @@ TEST_CASE("a member that hears of its removal knows that its change is done") {
   auto joint = std::make_shared<configuration>(conf({2, 3}, {1, 2, 3}));
   joint->removed = {server_id{1}};
   x.open.committed({index_t{1}, joint}, {at(1, 1)});
-  x.open.removed(index_t{2});
+  x.open.removed(index_t{7});
   auto ended = x.open.take_ended();
   REQUIRE(ended.size() == 1);
   CHECK(ended[0].code == errc::none);
   CHECK(ended[0].members.value->members.size() == 2);
+  // Otherwise `only_at` would let a client put this list back over later changes.
+  CHECK(ended[0].members.index == index_t{1});
 }
 
 TEST_CASE("a change whose entry was replaced is sent again") {
@@ -139,6 +141,17 @@ TEST_CASE("a transfer is done when the successor leads") {
   CHECK(x.ended().empty());
   x.open.leader_is({third, term_t{3}});
   CHECK(x.code() == errc::none);
+}
+
+TEST_CASE("late heartbeats of the successor do not end a transfer") {
+  sent_control_request x{open_kind::transfer, third};
+  SUBCASE("it has no answer yet") {
+  }
+  SUBCASE("it waits again") {
+    x.open.refused_up_to({other, term_t{1}});
+  }
+  x.open.leader_is({third, term_t{2}});
+  CHECK(x.ended().empty());
 }
 
 TEST_CASE("a transfer to the leader is done when that member says so") {

@@ -65,8 +65,7 @@ public:
 
   /// Returns whether to ask now. There is one open question at most.
   bool wants_confirmation(time_point now) const {
-    return term_ && !is_open_
-           && (!asked_ || now >= *asked_ + pause());
+    return term_ && !is_open_ && (!asked_ || now >= *asked_ + pause());
   }
 
   /// The term whose work may run now; none if no work may.

@@ -75,10 +75,11 @@ void open_requests::removed(index_t at) {
   auto last = std::make_shared<configuration>(leave_joint(*committed_.value));
   if (!is_removed(*last, me_))
     return;
+  // Not `at`: that may be the index of a later configuration, with other members.
   for (auto i : all_control_requests())
     if (i->kind == open_kind::change && i->stage == request_stage::confirmed
         && i->entry.index <= committed_.index)
-      finish(i, errc::none).members = {at, last};
+      finish(i, errc::none).members = {committed_.index, last};
 }
 
 bool open_requests::delays_stop() const {
@@ -113,7 +114,9 @@ void open_requests::settle(iterator i) {
     settle_change(i);
   else if (leader && i->kind == open_kind::who_leads)
     finish(i, errc::none).answer = {std::byte{leader == me_}};
-  else if (leader && i->details && i->details->successor == leader)
+  // Until a leader has accepted a transfer, the successor may be a deposed leader.
+  else if (i->kind == open_kind::transfer && i->stage == request_stage::accepted
+           && leader && i->details->successor == leader)
     finish(i, errc::none);
 }
 

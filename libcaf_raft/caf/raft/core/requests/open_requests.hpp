@@ -121,7 +121,8 @@ struct ended_request {
 /// Changes and transfers have the same stages, and only end differently. A
 /// change is *confirmed* when its entry is committed, and done when no joint
 /// configuration is in force; if its entry is replaced, it waits again. A
-/// transfer is done when the successor leads; it waits again only if it names one.
+/// transfer is done when it is accepted and the successor leads; it waits again only
+/// if it names one.
 ///
 /// A query is *waiting* for a leader, *asked* until the leader has confirmed a
 /// read index (§6.4), *confirmed* until that index is applied here, and
@@ -291,6 +292,7 @@ public:
                  const std::vector<entry_id>& reached);
 
   /// This member was removed by a committed configuration, which it may never get.
+  /// @param at The index of that configuration, or of a later one.
   void removed(index_t at);
 
   /// These entries may be applied. Some may be ours although the leader has not

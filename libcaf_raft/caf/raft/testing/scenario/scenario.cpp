@@ -273,10 +273,11 @@ std::string run_scenario(const std::string& text, event_handler events) {
     return std::string{};
   };
   auto has_block = false;
-  auto result = scenario_file{text}.run(execute, [&](const std::string& output) {
-    has_block = true;
-    runner.tell(block_ended{output});
-  });
+  auto result = scenario_file{text}.run(execute,
+                                        [&](const std::string& output) {
+                                          has_block = true;
+                                          runner.tell(block_ended{output});
+                                        });
   if (!has_block)
     throw scenario_error{"the scenario has no command"};
   return result;
