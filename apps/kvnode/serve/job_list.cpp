@@ -127,7 +127,8 @@ job archive_log(const member_parts& member) {
     return {};
   auto add_metrics = [x = archiver.get()](const auto&,
                                           std::vector<raft::metric>& to) {
-    std::ranges::copy(archive::archive_metrics(x->counts()), std::back_inserter(to));
+    std::ranges::copy(archive::archive_metrics(x->counts()),
+                      std::back_inserter(to));
   };
   auto add_finding = [x = archiver.get()](const raft::status&, auto& to) {
     if (auto found = archive::archive_finding(x->counts()))

@@ -111,11 +111,11 @@ TEST_CASE("variables of Kubernetes for a service called kvnode are ignored") {
 }
 
 TEST_CASE("a misspelled variable is named, but none of Kubernetes") {
-  CHECK(unknown_variables(
-          {"PATH", "KVNODE_TOKENS", "KVNODE_TOKEN", "KVNODE_CONFIG",
-           "KVNODE_NO_POLLING", "KVNODE_DATADIR", "KVNODE_A_SERVICE_HOST",
-           "KVNODE_A_SERVICE_PORT_HTTP", "KVNODE_A_PORT",
-           "KVNODE_A_PORT_9121_TCP_ADDR", "KVNODE_B_PORT"})
+  CHECK(unknown_variables({"PATH", "KVNODE_TOKENS", "KVNODE_TOKEN",
+                           "KVNODE_CONFIG", "KVNODE_NO_POLLING",
+                           "KVNODE_DATADIR", "KVNODE_A_SERVICE_HOST",
+                           "KVNODE_A_SERVICE_PORT_HTTP", "KVNODE_A_PORT",
+                           "KVNODE_A_PORT_9121_TCP_ADDR", "KVNODE_B_PORT"})
         == words{"KVNODE_TOKEN", "KVNODE_DATADIR", "KVNODE_B_PORT"});
 }
 

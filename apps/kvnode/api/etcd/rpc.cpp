@@ -27,9 +27,6 @@ void rpc::on_message(std::string_view bytes) {
   // The client may have opened the call long ago.
   if (is_withdrawn(start_.token.get(), start_.facts.tokens.get()))
     return fail(invalid_token());
-  // A stream outlasts its session, but its client needs the session for the next one.
-  if (start_.takes_stream)
-    start_.facts.use_session(start_.token.get());
   if (start_.is_stream && (start_.needs_leader || start_.token))
     keep_alarm();
   if (start_.is_json)
@@ -78,6 +75,8 @@ void rpc::on_alarm() {
     if (!keeps_role(start_.token.get(), start_.facts.changes.get())
         && !start_.facts.is_needless(start_.token.get()))
       return fail(invalid_token());
+    // The client needs its session to resume this call at another member.
+    start_.facts.use_session(start_.token.get());
   } else if (is_withdrawn(start_.token.get(), start_.facts.tokens.get())) {
     return fail(invalid_token());
   }

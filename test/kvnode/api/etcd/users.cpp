@@ -334,12 +334,13 @@ TEST_CASE_FIXTURE(users_fixture,
   }
 }
 
-TEST_CASE_FIXTURE(users_fixture, "a request on a stream renews its session") {
+TEST_CASE_FIXTURE(users_fixture, "an open stream keeps its session alive") {
   fake_channel to{store, nullptr};
   auto stream = methods({"/etcdserverpb.Lease/LeaseKeepAlive", token}, to);
-  now += facts->logins.session_time / 2;
   stream->on_message(pb::LeaseRequest{}.SerializeAsString());
   to.settle();
+  now += facts->logins.session_time / 2;
+  stream->on_alarm();
   CHECK(store.content->users()->take_renewals(10).size() == 1);
 }
 
