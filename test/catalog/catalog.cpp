@@ -13,6 +13,7 @@
 #include "caf/raft/recovery.hpp"
 #include "caf/raft/remote_catalog.hpp"
 #include "caf/raft/running_groups.hpp"
+#include "caf/raft/storage/directory.hpp"
 #include "caf/raft/support/countdown.hpp"
 
 #include <doctest/doctest.h>
@@ -225,6 +226,18 @@ TEST_CASE_FIXTURE(cluster, "a group is removed with its data, also at a node "
   CHECK(ask(at[2], in_catalog::list{})->size() == 2);
   CHECK(count(3, "b", 1) == 8);
   CHECK(dropped.size() == 3);
+}
+
+TEST_CASE_FIXTURE(cluster, "a start finishes the deletion of a group") {
+  start({1, 2, 3});
+  nodes.erase(3);
+  const auto gone = in_catalog::own_group + 900;
+  storage::mark_drop(directory(3), gone, true);
+  REQUIRE(has_files(3, gone));
+  start({3});
+  CHECK(is_dropped(3, gone));
+  CHECK(eventually(
+    [&] { return ask(at[3], in_catalog::list{}) && !has_files(3, gone); }));
 }
 
 TEST_CASE_FIXTURE(cluster, "a group moves to a node that has joined, and "

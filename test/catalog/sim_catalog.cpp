@@ -806,6 +806,30 @@ TEST_CASE("an on_drop that throws is called again") {
   it.check_disks();
 }
 
+TEST_CASE("a group that returns does not start with half-dropped data") {
+  std::optional<int> failures;
+  auto drops = 0;
+  with_group it{{.on_drop = [&](group_id) {
+    if (failures)
+      throw std::runtime_error{std::to_string(++*failures)};
+    ++drops;
+  }}};
+  it.lead_catalog_at_node_5();
+  failures = 0;
+  it.move_to({2, 3, 4});
+  REQUIRE(it.sim.run_until([&] { return *failures > 0; }, 10s));
+  it.call(5, move_group{"a", ids({1, 2, 3, 4})}).value();
+  it.sim.run_for(2s);
+  it.crash({1});
+  failures.reset();
+  it.sim.start_all();
+  it.settle(5);
+  CHECK(drops == 1);
+  CHECK(it.nodes_of("a") == ids({1, 2, 3, 4}));
+  CHECK(*it.use(1, "a", local{}, total{}) == 1);
+  it.check_disks();
+}
+
 // -- state machines -----------------------------------------------------------
 
 TEST_CASE("a command that throws halts only its group, until it is skipped") {
@@ -1072,6 +1096,23 @@ TEST_CASE("a restore that is cut short leaves the old group or the new one") {
     sums.insert(*it.use(2, "a", total{}));
   }
   CHECK(sums == std::set<int64_t>{1, 2});
+}
+
+TEST_CASE("what a factory has made for an interrupted restore is dropped") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  std::set<group_id> dropped;
+  with_group it{{.on_drop = [&](group_id x) { dropped.insert(x); }}};
+  it.all.save(server_id{1}, path).value();
+  it.all.block_factory(server_id{1});
+  it.sim.at(it.sim.now() + 3s, [&] { it.crash({1}); });
+  CHECK(!it.all.restore(server_id{1}, path, {.replace = true}));
+  it.sim.start_all();
+  it.settle();
+  it.all.restore(server_id{1}, path, {.replace = true}).value();
+  it.settle();
+  dropped.erase(it.id);
+  CHECK(dropped.size() == 1);
 }
 
 TEST_CASE_FIXTURE(with_group,

@@ -125,6 +125,15 @@ std::unique_ptr<state_machine> open_journal(journal& file) {
     [&file] { return journal_store{file}; });
 }
 
+/// The same machine in a program from before `make_durable`.
+struct earlier_journal : typed_machine<journal_store> {
+  using typed_machine::typed_machine;
+
+  in_machine::checkpoints* own_checkpoints() override {
+    return nullptr;
+  }
+};
+
 /// What the runs have exercised.
 struct coverage {
   size_t starts_with_state = 0;
@@ -271,13 +280,20 @@ TEST_CASE("a machine may lose or tear all that it has not made durable") {
   CHECK(torn > 10);
 }
 
-TEST_CASE("a member whose machine has lost a durable state does not start") {
+TEST_CASE("a member whose machine cannot use its checkpoint does not start") {
   journal file;
   std::string failure;
   word_clients clients;
   cluster_settings cfg;
   cfg.members = 1;
-  cfg.make_machine_of = [&](server_id, group_id) { return open_journal(file); };
+  auto is_earlier = false;
+  cfg.make_machine_of = [&](server_id,
+                            group_id) -> std::unique_ptr<state_machine> {
+    if (!is_earlier)
+      return open_journal(file);
+    return std::make_unique<earlier_journal>(
+      [&] { return journal_store{file}; });
+  };
   cfg.events = [&](const run_event& x) {
     if (auto* failed = std::get_if<member_failed>(&x.what))
       failure = failed->why;
@@ -290,10 +306,17 @@ TEST_CASE("a member whose machine has lost a durable state does not start") {
     sim.run_for(100ms);
   }
   sim.crash(server_id{1}, crash_kind::process);
-  file = {};
+  std::string reason = "Put the database back";
+  SUBCASE("its database is lost") {
+    file = {};
+  }
+  SUBCASE("the program has no make_durable") {
+    is_earlier = true;
+    reason = "not durable by itself";
+  }
   sim.start(server_id{1});
   sim.run_for(1s);
-  CHECK(failure.find("Put the database back") != failure.npos);
+  CHECK(failure.find(reason) != failure.npos);
 }
 
 TEST_CASE("what a durable machine has applied is committed without a leader") {

@@ -585,8 +585,8 @@ TEST_CASE_FIXTURE(archived_member, "an archive begins again after a failure") {
   }
   CHECK(text(said) == Contains{"the archive is not written"});
   CHECK(writer->counts().complete_at <= before);
-  CHECK(archive::archive_finding(writer->counts()).value().text
-        == Contains{home.path.c_str()});
+  CHECK(archive::archive_finding(writer->counts()).value().text.find(home.path)
+        != std::string::npos);
   fs::remove(home.path);
   now += 3s;
   put_each("ef");

@@ -37,7 +37,7 @@ struct host {
   std::shared_ptr<running_groups> running;
   /// Ends with the actor.
   relay others;
-  /// Calls `make`, `start` and `forget`. Ends with the actor, too.
+  /// Calls `make`, `start`, `forget` and `mark_drop`. Ends with the actor, too.
   caller_actor caller;
   std::function<result_of<started>(const member_order&)> start{};
   /// Called when a member has ended, before its data is deleted.
@@ -47,6 +47,10 @@ struct host {
   std::function<std::shared_ptr<void>()> enter{};
   /// Returns what to hold while a port is open: `node::stop` waits for that. May be empty.
   std::function<std::shared_ptr<void>()> hold_open{};
+  /// Durably notes that the deletion of a group's data has begun, or has ended. May throw.
+  std::function<void(group_id, bool has_begun)> mark_drop{};
+  /// The groups whose deletion an earlier process has not finished.
+  std::set<group_id> half_dropped{};
 };
 
 result_of<done> check_options(const options& cfg);

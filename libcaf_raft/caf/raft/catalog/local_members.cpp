@@ -51,6 +51,8 @@ local_members::local_members(catalog_copy& catalog)
   for (auto id : catalog.node.stored)
     if (id > own_group)
       local(id);
+  for (auto id : catalog.node.half_dropped)
+    local(id).is_half_dropped = true;
 }
 
 // -- following the catalog ----------------------------------------------------
@@ -73,7 +75,9 @@ void local_members::follow(group_id id, const std::string& name) {
     // A group that is being restored has data before it has a record.
     if (all_.contains(id) && id != state.node_at(me).reserved)
       end(id, false, x == nullptr);
-  } else if (auto& own = local(id); own.use && !own.member) {
+  } else if (auto& own = local(id); own.is_half_dropped) {
+    end(id, false, false);
+  } else if (own.use && !own.member) {
     start(*x);
   } else if (own.use) {
     // With another `joined`, the group has left this node and come back: the data is that
@@ -93,6 +97,9 @@ void local_members::follow(group_id id, const std::string& name) {
 }
 
 void local_members::follow_all() {
+  // An earlier process may have let the application make files for a restore.
+  if (auto id = catalog_.state.node_at(catalog_.me()).reserved)
+    local(id);
   std::map<group_id, std::string> names;
   for (auto& [id, x] : all_)
     names[id];
@@ -349,6 +356,25 @@ task<> local_members::watch_start(group_id id) {
   }
 }
 
+/// Takes a step of the deletion of a group's data.
+/// @returns False if the node has stopped.
+task<bool> local_members::call_until_done(group_id id,
+                                          std::function<void(const host&)> f) {
+  for (;;) {
+    auto call = catalog_.application.run<done>([f](const host& x) {
+      f(x);
+      return done{};
+    });
+    auto ok = co_await call;
+    if (ok || ok.error().code != errc::machine_failed)
+      co_return static_cast<bool>(ok);
+    catalog_.node.actors.say.of_group(id).error(
+      "on_drop, or the removal of the group's data, has failed: "
+      + ok.error().text);
+    co_await in_actor::sleep_for(self, pause_after_failure);
+  }
+}
+
 task<> local_members::ended(group_id id) {
   auto& node = catalog_.node;
   auto& own = all_.at(id);
@@ -356,21 +382,15 @@ task<> local_members::ended(group_id id) {
   if (own.member)
     tell_watchers(member_ended{own.name, id});
   // The log stays as long as the files of the state machine may.
-  for (;;) {
-    auto call = catalog_.application.run<done>([=](const host& x) {
-      x.forget(id, keeps_data);
-      return done{};
-    });
-    auto ok = co_await call;
-    if (ok)
-      break;
-    // The node has stopped. Its next run drops the data.
-    if (ok.error().code != errc::machine_failed)
-      co_return;
-    node.actors.say.of_group(id).error("on_drop has failed: "
-                                       + ok.error().text);
-    co_await in_actor::sleep_for(self, pause_after_failure);
-  }
+  auto forget = call_until_done(id, [=](const host& x) {
+    if (!keeps_data)
+      x.mark_drop(id, true);
+    x.forget(id, keeps_data);
+  });
+  auto is_forgotten = co_await forget;
+  // Otherwise the node has stopped. Its next run drops the data.
+  if (!is_forgotten)
+    co_return;
   post(self, node.actors.node, drop_group{id, {}, keeps_data});
   awaited_reply<stopped> log{self};
   post(self, node.actors.disk, drop_group{id, log.address(), keeps_data});
@@ -383,6 +403,13 @@ task<> local_members::ended(group_id id) {
   // Otherwise the node has stopped.
   if (!is_done)
     co_return;
+  if (!keeps_data) {
+    auto unmark
+      = call_until_done(id, [id](const host& x) { x.mark_drop(id, false); });
+    auto is_unmarked = co_await unmark;
+    if (!is_unmarked)
+      co_return;
+  }
   auto name = own.name;
   all_.erase(id);
   if (keeps_data)

@@ -90,6 +90,8 @@ private:
     result_of<running> member = failure{};
     /// It ends only to start again.
     bool keeps_data = false;
+    /// No member may start with its data, even if the group has come back.
+    bool is_half_dropped = false;
     /// Set while `start_later` waits.
     bool starts_later = false;
     /// Set while `start` waits for the application. Changes of the group wait as well.
@@ -116,6 +118,7 @@ private:
   void resume_waiting(local_group& own);
   task<> start_later(group_id id);
   task<> end(group_id id, bool keeps_data, bool is_removed);
+  task<bool> call_until_done(group_id id, std::function<void(const host&)> f);
   void close_handles(group_id id);
   void tell_recorded(running& to, const record& x) const;
   member_started start_event(group_info group, const started& x) const;

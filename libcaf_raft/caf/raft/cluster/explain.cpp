@@ -202,7 +202,8 @@ void outside(const status& x, findings& to) {
     to.add("halted", error, "This member is halted: {}.",
            x.machine_version.problem)
       .advise(
-        "Correct the program, or skip the entry with kvctl catalog mend.");
+        "Correct the program, or skip the entry with kvctl catalog mend. If "
+        "this member's database is lost, move the group away from this node.");
   else if (!x.machine_version.problem.empty())
     to.add("cannot_follow", error,
            "This member stores the log, but does not apply it: {}.",

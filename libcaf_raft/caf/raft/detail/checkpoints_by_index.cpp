@@ -37,7 +37,8 @@ public:
       if (auto found = applied_index_(); found < durable)
         throw std::runtime_error{fmt::format(
           "its database had made entry {} durable, but ends at entry {}. Put "
-          "the database back. If it is lost and the other members are a "
+          "the database back; salvage and recovery need a copy of it. If it is "
+          "lost and the other members are a "
           "majority, restart this member with an empty directory and database",
           durable.value, found.value)};
     });

@@ -226,6 +226,10 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
   // For its group, its actor and the calls of the application.
   if (auto ok = check_headroom(/* descriptors */ 0, /* threads */ 6); !ok)
     return ok.error();
+  auto half_dropped = storage::guarded(
+    [this] { return storage::half_dropped_groups(impl_->cfg.data_dir); });
+  if (!half_dropped)
+    return half_dropped.error();
   auto own = spawn_group<in_catalog::table>(cfg.catalog, in_catalog::own_group);
   if (!own)
     return own.error();
@@ -275,6 +279,10 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
       on_drop(group);
     self->forget(group, keeps_data);
   };
+  host.mark_drop = std::bind_front(&storage::mark_drop, impl_->cfg.data_dir);
+  host.half_dropped = std::move(*half_dropped);
+  std::erase_if(host.half_dropped,
+                [](group_id x) { return x <= in_catalog::own_group; });
   host.hold_open = [self = impl_] {
     return self->watch_closing(std::shared_ptr<void>{self});
   };

@@ -62,8 +62,12 @@ void applier_state::on(const start_applying& msg) {
   if (!msg.snapshot)
     return start();
   // A machine that keeps its state on a disk of its own may already have all
-  // that the snapshot covers.
-  load(msg.snapshot, msg.snapshot->last.index > known_to_machine_);
+  // that the snapshot covers. But only a machine that takes checkpoints can do without
+  // a whole snapshot: `load` refuses others.
+  auto is_foreign = msg.snapshot->is_checkpoint
+                    && machine_->own_checkpoints() == nullptr;
+  load(msg.snapshot,
+       is_foreign || msg.snapshot->last.index > known_to_machine_);
 }
 
 void applier_state::on(const load_snapshot& msg) {

@@ -68,11 +68,14 @@ constexpr auto outdated_file = "OUTDATED";
 /// Has the files while they are being set aside.
 constexpr auto unfinished_folder = "/damaged.new";
 
-/// Returns the names of the files that `keep_types` has written.
-std::vector<std::string> type_files(const std::string& directory) {
+constexpr auto drop_extension = ".dropping";
+
+/// Returns the names of the files that `keep_types` and `mark_drop` have written.
+std::vector<std::string> files_of_groups(const std::string& directory) {
   std::vector<std::string> result;
   for (auto& x : fs::directory_iterator{directory})
-    if (x.path().extension() == ".types")
+    if (x.path().extension() == ".types"
+        || x.path().extension() == drop_extension)
       result.push_back(x.path().filename());
   return result;
 }
@@ -80,7 +83,7 @@ std::vector<std::string> type_files(const std::string& directory) {
 /// Returns the names of the files that hold the data of a member. The log is the last
 /// one: a member that has lost other parts does not take part.
 std::vector<std::string> data_files(const std::string& directory) {
-  auto result = type_files(directory);
+  auto result = files_of_groups(directory);
   if (fs::exists(fs::symlink_status(fs::path{directory} / member_note_name)))
     result.emplace_back(member_note_name);
   for (auto* name : {distrust_file, outdated_file, in_machine::state_folder,
@@ -195,7 +198,7 @@ std::string install_unfinished_cluster(const std::string& directory) {
   sync_directory(unfinished);
   move_files(data_files(directory), directory, former);
   move_files({"snapshots"}, unfinished, directory);
-  move_files(type_files(unfinished), unfinished, directory);
+  move_files(files_of_groups(unfinished), unfinished, directory);
   // The log makes it a member.
   move_files({"log"}, unfinished, directory);
   return settle_unfinished_cluster(directory);
@@ -211,7 +214,7 @@ std::string settle_unfinished_cluster(const std::string& directory) {
   std::string result;
   if (fs::exists(former) && fs::exists(unfinished / "log")) {
     if (!fs::exists(unfinished / "snapshots")) {
-      move_files(type_files(directory), directory, unfinished);
+      move_files(files_of_groups(directory), directory, unfinished);
       move_files({"snapshots"}, directory, unfinished);
     }
     move_files(data_files(former), former, directory);
@@ -262,6 +265,28 @@ void mark_outdated(const std::string& directory, const std::string& reason) {
 
 std::optional<std::string> why_outdated(const std::string& directory) {
   return read_mark(directory, outdated_file);
+}
+
+void mark_drop(const std::string& directory, group_id group, bool has_begun) {
+  auto path = fmt::format("{}/{}{}", directory, group.value, drop_extension);
+  try {
+    if (has_begun)
+      file::open(path, O_WRONLY | O_CREAT);
+    else if (!fs::remove(path))
+      return;
+    sync_directory(directory);
+  } catch (const storage_error& x) {
+    if (!has_begun || x.why().code != errc::no_space)
+      throw;
+  }
+}
+
+std::set<group_id> half_dropped_groups(const std::string& directory) {
+  std::set<group_id> result;
+  for (fs::path x : files_of_groups(directory))
+    if (x.extension() == drop_extension)
+      result.emplace(std::strtoull(x.c_str(), nullptr, 10));
+  return result;
 }
 
 void move_files(const std::vector<std::string>& names, const std::string& from,

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -91,6 +92,13 @@ void mark_outdated(const std::string& directory, const std::string& reason);
 
 /// Returns the reason of `mark_outdated`, if that was called. Throws.
 std::optional<std::string> why_outdated(const std::string& directory);
+
+/// Durably notes that the deletion of a group has begun, or has ended. If the disk has no
+/// room even for an empty file, it notes nothing: the deletion makes room. Throws.
+void mark_drop(const std::string& directory, group_id group, bool has_begun);
+
+/// Returns the groups whose deletion has begun and not ended. Throws.
+std::set<group_id> half_dropped_groups(const std::string& directory);
 
 /// Numbered folders within a data directory that hold its former data.
 struct aside_folders {

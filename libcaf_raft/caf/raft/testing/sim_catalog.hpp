@@ -183,6 +183,8 @@ private:
   program_choice programs_;
   std::map<server_id, std::weak_ptr<process>> processes_;
   std::set<std::pair<group_id, member_identity>> dropped_;
+  /// See `host::mark_drop`; for each directory.
+  std::map<member_identity, std::set<group_id>> drop_marks_;
   /// Last, since its actors use the other members until they end.
   sim_cluster sim_;
 };

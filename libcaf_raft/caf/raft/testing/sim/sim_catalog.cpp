@@ -115,6 +115,14 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
       if (node)
         node->members.erase(group);
     };
+    host.half_dropped = drop_marks();
+    host.mark_drop = [alive = weak_from_this()](group_id group,
+                                                bool has_begun) {
+      if (auto node = alive.lock(); node && has_begun)
+        node->drop_marks().insert(group);
+      else if (node)
+        node->drop_marks().erase(group);
+    };
     host.enter = [alive = weak_from_this()] {
       auto node = alive.lock();
       return node && !node->sim.is_shutting_down(node->id)
@@ -132,6 +140,11 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
   in_catalog::started start_member(const in_catalog::member_order& x) {
     auto group = x.group.id;
     auto& disk = sim.disk(id);
+    if (owner.dropped_.contains({group, disk.identity_in(group)})
+        && disk.groups().contains(group))
+      sim.rules().complain(fmt::format("node {} starts a member of group {} "
+                                       "with data that it has begun to drop",
+                                       id.value, group.value));
     disk.set_initial(group, x.initial);
     disk.set_joined(group, x.setup.joined);
     if (owner.dropped_.contains({group, disk.identity_in(group)}))
@@ -155,6 +168,10 @@ struct sim_catalog::process : std::enable_shared_from_this<process> {
     members[group] = member;
     return {member, actor_cast<published_group>(raft::detail::spawn_front(
                       member, {}, program.types.requests))};
+  }
+
+  std::set<group_id>& drop_marks() {
+    return owner.drop_marks_[sim.disk(id).identity_in(in_catalog::own_group)];
   }
 
   void drop(group_id group) {
