@@ -5,7 +5,6 @@
 #include "caf/raft/types.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 
 namespace caf::raft::core {
@@ -98,8 +97,8 @@ private:
 
   /// Between two questions. Without a minimum, a lease of zero would keep a core busy.
   timespan pause() const {
-    return std::max<timespan>(length_ / questions_per_lease,
-                              std::chrono::milliseconds(1));
+    constexpr timespan one_millisecond{1'000'000};
+    return std::max(length_ / questions_per_lease, one_millisecond);
   }
 
   time_point begins_at() const {
