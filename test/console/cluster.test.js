@@ -4,6 +4,7 @@ import {test} from 'node:test';
 import {allIsWell, findings, whyNotAsked} from '../../libcaf_raft/caf/raft/admin/console/findings.js';
 import {clusterOf, consoleAddress} from '../../libcaf_raft/caf/raft/admin/console/cluster.js';
 import {History} from '../../libcaf_raft/caf/raft/admin/console/measures.js';
+import {outcome} from '../../libcaf_raft/caf/raft/admin/console/member_dialog.js';
 
 /** @import {Contact} from '../../libcaf_raft/caf/raft/admin/console/cluster.js' */
 /** @import {Explained, Peer, Status} from '../../libcaf_raft/caf/raft/admin/console/types.d.ts' */
@@ -121,6 +122,29 @@ test('nothing is found where all is well', () => {
   assert.deepEqual(all.findings(), []);
   assert.equal(allIsWell(all.cluster()),
                '3 members are up and up to date. Member 1 leads.');
+});
+
+test('a member that catches up is not called up to date', () => {
+  for (const change of [(/** @type {Example} */ x) => { x.seen(3).state = 'snapshot'; },
+                        (/** @type {Example} */ x) => { x.of(3).status.waiting_for = 'a'; }]) {
+    const all = new Example;
+    change(all);
+    assert.equal(allIsWell(all.cluster()), 'Member 3 has yet to catch up. Member 1 leads.');
+  }
+});
+
+test('voters without their directories are not told to start', () => {
+  const all = leaderless(1);
+  all.of(1).explained.push(misses('no_majority', [2, 3], 'it has lost its directory'));
+  assert.match(all.said()[0], /lacks the data of members 2 and 3.*recover/);
+  assert.doesNotMatch(all.said().join(), /Start it again/);
+});
+
+test('voters that are down do not count as spare ones after a change', () => {
+  const result = {index: 1, losses_survived: 1,
+                  members: [1, 3, 4].map(id => ({id, address: '', voter: true}))};
+  assert.match(outcome(result, true, [2]), /1 voter may fail/);
+  assert.match(outcome(result, true, [3]), /member 3\. If a further voter fails, the cluster stops/);
 });
 
 test('a slow disk is told from a slow network and a busy machine', () => {

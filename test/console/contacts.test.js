@@ -27,3 +27,17 @@ test('the members of a former cluster are forgotten', async () => {
   // A proxy in front of the member may need its cookie.
   assert.equal(credentials, 'same-origin');
 });
+
+test('the others are still found after the removal of the member of this page', async () => {
+  Object.assign(globalThis, {localStorage: {getItem: () => null}});
+  const members = [1, 2].map(id => ({id, address: `h:902${id}`}));
+  globalThis.fetch = async () => /** @type {Response} */ ({
+    ok: true, json: async () => ({id: 2, members: [...members], findings: []})});
+  const contacts = new Contacts(new URL('http://h:82/'), () => {}, () => {});
+  while (members.length) {
+    contacts.ask();
+    await new Promise(resolve => setImmediate(resolve));
+    assert.equal(contacts.addressOf(1), 'http://h:81/');
+    members.pop();
+  }
+});

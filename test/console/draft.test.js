@@ -3,6 +3,7 @@ import {test} from 'node:test';
 
 import {failure, Refused} from '../../libcaf_raft/caf/raft/admin/console/api.js';
 import {Draft, editableBytes} from '../../apps/kvnode/console/draft.js';
+import {KeyDialog} from '../../apps/kvnode/console/key_dialog.js';
 import {textOf, utf8} from '../../libcaf_raft/caf/raft/admin/console/text.js';
 
 /** @param {string | Uint8Array} value */
@@ -51,6 +52,41 @@ test('a file takes the place of the text, also an empty one', async () => {
 test('a change that a proxy has given up may have been done', () => {
   assert.match(failure(new Refused(502, '', 'Bad Gateway')), /^Not known/);
   assert.match(failure(new Refused(503, 'no_leader', 'no leader')), /^Not done/);
+});
+
+/** Opens the key `k`, and returns what the dialog says after each attempt to write it.
+ *  @param {(dialog: KeyDialog) => void} before
+ *  @param {Response[]} answers One for each attempt. */
+async function saidAfter(before, ...answers) {
+  Object.assign(globalThis, {FormData: Map});
+  let written = () => {};
+  const dialog = new KeyDialog(() => {}, () => written());
+  dialog.open({key: utf8('k'), value: utf8('old'), version: 1});
+  before(dialog);
+  const said = [];
+  for (const answer of answers) {
+    globalThis.fetch = async () => answer;
+    const target = Object.assign([], {querySelector: () => ({value: 'new'})});
+    await new Promise(resolve => {
+      written = () => resolve(null);
+      /** @type {any} */ (dialog.view()).props.onsubmit({preventDefault() {}, target});
+    });
+    said.push(JSON.stringify(dialog.view()));
+  }
+  return said;
+}
+
+test('a refused repetition does not end the doubt about a write', async () => {
+  const said = await saidAfter(
+    () => {}, Response.json({error: 'outcome_unknown'}, {status: 504}),
+    Response.json({error: 'no_leader'}, {status: 503}));
+  assert.match(said[1], /Not known: an earlier attempt/);
+});
+
+test('a key that was read from another cluster is shown before it is written', async () => {
+  const [said] = await saidAfter(
+    x => x.distrust(), Response.json({items: [{key: 'k', value: 'eA==', version: 1}]}));
+  assert.match(said, /the key has changed/);
 });
 
 test('a new key stays in its folder, even if no field can hold that name', () => {

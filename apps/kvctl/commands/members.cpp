@@ -108,10 +108,11 @@ command_result change_members(const request& asked, const std::string& awaited,
   if (opts.json)
     env.print(json_line(body));
   else
-    env.print(fmt::format("{}{} of the voters may fail{}\n",
-                          members_table(body.at("members")),
-                          body.at("losses_survived").get<uint64_t>(),
-                          is_dry_run ? "; nothing was changed" : ""));
+    env.print(
+      fmt::format("{}{} of the voters may fail, counting any that are down{}\n",
+                  members_table(body.at("members")),
+                  body.at("losses_survived").get<uint64_t>(),
+                  is_dry_run ? "; nothing was changed" : ""));
   if (is_dry_run || awaited.empty())
     return changed.end;
   if (auto why = why_no_voter(body.at("members"), awaited); !why.empty())

@@ -42,6 +42,10 @@ export class Draft {
   conflict = undefined;
   /** Why the last change has failed. */
   problem = '';
+  /** Whether a change may still take effect. */
+  isInDoubt = false;
+  /** Whether the key was read from another cluster, whose versions mean nothing here. */
+  isForeign = false;
   isBusy = false;
   /** The text as formatted JSON; null if it is something else. @type {string | null} */
   formatted;

@@ -2,7 +2,7 @@
 // every change names the version that it replaces. What was typed is kept until it is
 // written or discarded.
 
-import {failure, Refused} from './api.js';
+import {failure, leavesDoubt, Refused} from './api.js';
 import {isSame, noBytes} from './bytes.js';
 import {button, field, h} from './dom.js';
 import {Draft, editableBytes} from './draft.js';
@@ -81,7 +81,8 @@ export class KeyDialog {
     try {
       await change(draft, what === 'write' ? await draft.value() : null, shown);
     } catch (error) {
-      draft.problem = failure(error);
+      draft.problem = failure(error, draft.isInDoubt);
+      draft.isInDoubt ||= leavesDoubt(error);
     }
     draft.isBusy = false;
     if (!draft.problem)
@@ -103,6 +104,12 @@ export class KeyDialog {
     if (text !== undefined)
       draft.edit(text);
     this.#carryOut(draft, 'write', draft.pair);
+  }
+
+  /** Lets each draft look at its key before it writes. */
+  distrust() {
+    for (const draft of this.#drafts.values())
+      draft.isForeign = true;
   }
 
   /** Whether something would be lost with the page. */
@@ -259,8 +266,9 @@ async function change(draft, value, shown) {
   const {key} = draft;
   const version = shown?.version ?? 0;
   try {
-    return await (value ? writeKey(key, value, version, shown?.lease)
-                        : deleteKey(key, version));
+    if (!draft.isForeign || !shown)
+      return await (value ? writeKey(key, value, version, shown?.lease)
+                          : deleteKey(key, version));
   } catch (error) {
     // Only a key that is gone gets 404.
     if (!(error instanceof Refused && (error.status === 412 || error.code === 'not_found')))
@@ -270,7 +278,7 @@ async function change(draft, value, shown) {
   // An earlier attempt, whose answer was lost, may have done it.
   if (value ? found && isSame(found.value, value) : !found)
     return;
-  draft.conflict = found;
+  Object.assign(draft, {conflict: found, isForeign: false});
   draft.problem = !found ? 'Not done: the key has been deleted meanwhile.'
     : shown ? 'Not done: the key has changed since it was read. This is its value now:'
       : 'Not done: the key exists already. This is its value:';

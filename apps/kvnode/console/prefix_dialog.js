@@ -1,7 +1,7 @@
 // Deletes all keys with a prefix, after a question that says which they are. If one of
 // them is written before the answer, nothing is deleted and the question is asked again.
 
-import {failure} from './api.js';
+import {failure, leavesDoubt} from './api.js';
 import {button, h} from './dom.js';
 import {deletePrefix, firstKeys} from './key_api.js';
 import {Reading} from './reading.js';
@@ -18,6 +18,7 @@ export class PrefixDialog {
   #keys;
   #isBusy = false;
   #wasWritten = false;
+  #isInDoubt = false;
   #problem = '';
   /** How many keys were deleted; null until then. @type {number | null} */
   #deleted = null;
@@ -51,7 +52,8 @@ export class PrefixDialog {
       if (this.#deleted === null)
         this.#askAgain();
     } catch (error) {
-      this.#problem = failure(error);
+      this.#problem = failure(error, this.#isInDoubt);
+      this.#isInDoubt ||= leavesDoubt(error);
     }
     this.#isBusy = false;
     this.changed();

@@ -21,6 +21,8 @@ export const advice = {
   needsHome: 'Keys, the log and changes',
   noMajority: 'No leader can be elected until they do. If the majority is lost for '
               + 'good, kvnode recover makes a new cluster of the others.',
+  lostMajority: 'Start them with their directories. If these are lost for good, kvnode '
+                + 'recover makes a new cluster of the others.',
   electionTimeout: '--election-timeout',
   certificates: 'All members need valid certificates of an authority that the others '
                 + 'trust (--tls-ca), the same --tls-peers, and right clocks.',

@@ -55,6 +55,13 @@ export class StorePages {
     }
   }
 
+  distrust() {
+    this.#prefixDialog?.close();
+    this.#prefixDialog = null;
+    this.#keyDialog.distrust();
+    this.#pages.forEach(x => x.reading.load());
+  }
+
   /** @param {string | null} place The page that people see. */
   show(place) {
     this.#pages.forEach((page, name) => page.reading.show(name === place));

@@ -71,9 +71,11 @@ TEST_CASE("a change of members is shown, also if it was only tried") {
   auto body = R"({"index":4,"members":[],"losses_survived":1})";
   stage x{{success(body), success(body)}};
   CHECK(x.run({"member", "remove", "3"})
-        == "done|ID  ADDRESS  VOTE\n1 of the voters may fail\n|");
+        == "done|ID  ADDRESS  VOTE\n1 of the voters may fail, counting any "
+           "that are down\n|");
   CHECK(x.run({"member", "remove", "3", "--dry-run"})
-        == "done|ID  ADDRESS  VOTE\n1 of the voters may fail; nothing was "
+        == "done|ID  ADDRESS  VOTE\n1 of the voters may fail, counting any "
+           "that are down; nothing was "
            "changed\n|");
 }
 

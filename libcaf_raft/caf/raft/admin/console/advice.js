@@ -13,6 +13,10 @@ export const advice = {
   /** Says what helps if the voters cannot reach each other. */
   noMajority: 'No leader can be elected until they do.',
 
+  /** Says what helps if most voters run without their data. */
+  lostMajority: 'Start them with their directories. If these are lost for good, recover '
+                + 'the cluster from the other members.',
+
   /** Names the setting. */
   electionTimeout: 'election timeout',
 

@@ -30,14 +30,22 @@ export class Refused extends Error {
 /**
  * Says what a failed change means.
  * @param {unknown} error
+ * @param {boolean} [isInDoubt] Whether the outcome of an earlier attempt is unknown.
  */
-export function failure(error) {
-  if (!(error instanceof Refused))
-    return `Not done: ${error}`;
-  if (error.isUnknown)
+export function failure(error, isInDoubt = false) {
+  if (leavesDoubt(error))
     return `Not known: ${error.message}. Try again: it is not done twice.`;
-  return `Not done: ${error.message}.`;
+  const why = error instanceof Refused ? error.message : String(error);
+  return isInDoubt
+    ? `Not known: an earlier attempt may take effect, or has. This one was not done: ${why}.`
+    : `Not done: ${why}.`;
 }
+
+/**
+ * @param {unknown} error
+ * @returns {error is Refused & {isUnknown: true}}
+ */
+export const leavesDoubt = error => error instanceof Refused && error.isUnknown;
 
 /** Longer than a member takes to answer with its default settings. */
 export const patience = 8000;

@@ -5,6 +5,7 @@ import {readMember, Refused, useGroup} from './api.js';
 import {consoleAddress, newest} from './cluster.js';
 
 /** @import {Contact} from './cluster.js' */
+/** @import {Member} from './types.d.ts' */
 
 /** Where addresses are kept that people have entered. */
 function memory() {
@@ -39,6 +40,10 @@ export class Contacts {
 
   /** When it answered last, in milliseconds. */
   #homeAt = performance.now();
+
+  /** The members that have served this page, as they were listed at first. Their
+   *  addresses go with that of this page. @type {Map<number, Member>} */
+  #homes = new Map;
 
   /** When the token was entered. */
   #tokenAt = 0;
@@ -94,6 +99,7 @@ export class Contacts {
   #forget() {
     this.all = new Map;
     this.#open = new Set;
+    this.#homes = new Map;
   }
 
   /** Asks all members that are not being asked already. */
@@ -157,6 +163,9 @@ export class Contacts {
     if (!isHome)
       return;
     this.home = status.id;
+    const listed = status.members.find(x => x.id === status.id);
+    if (listed && !this.#homes.has(status.id))
+      this.#homes.set(status.id, listed);
     this.needsToken = this.lacksGroup = false;
     this.#homeAt = at;
     if (last)
@@ -200,9 +209,9 @@ export class Contacts {
    */
   addressOf(id) {
     const members = newest(this.all.values())?.members ?? [];
-    const home = members.find(x => x.id === this.home);
+    const home = this.#homes.get(this.home ?? 0) ?? members.find(x => x.id === this.home);
     const member = members.find(x => x.id === id);
-    if (!home || !member || home === member)
+    if (!home || !member || home.id === id)
       return '';
     return memory().getItem(this.#name(id))
            ?? consoleAddress(this.page, home, member);

@@ -2,7 +2,8 @@
 
 import {advice} from './advice.js';
 import {quorumOf} from './cluster.js';
-import {findingOf, isRefused, isRunning} from './member_findings.js';
+import {catchesUp, findingOf, hasLostDirectory, isRefused, isRunning}
+  from './member_findings.js';
 import {capitalized, counted, members, number} from './text.js';
 
 /** @import {Cluster, MemberView} from './cluster.js' */
@@ -89,6 +90,11 @@ function withoutLeader(all) {
     return finding('No member answers this page.',
                    'They are down, or this computer has no connection to them.');
   const {voters, needed, up} = quorumOf(all);
+  if (!hasMajority(all, x => !hasLostDirectory(x)))
+    return finding(
+      `The cluster cannot serve: it lacks the data of ${
+        members(voters.filter(hasLostDirectory).map(x => x.id))}.`,
+      advice.lostMajority);
   if (up < needed) {
     const missing = voters.filter(x => x.state === 'down');
     const names = members(missing.map(x => x.id));
@@ -180,6 +186,10 @@ export function allIsWell(all) {
   const started = all.members.filter(x => !x.isNew);
   const unknown = started.filter(x => x.state === 'unknown').map(x => x.id);
   const count = counted(started.length, 'member');
+  const late = started.filter(catchesUp).map(x => x.id);
+  if (late.length)
+    return `${capitalized(members(late))} ${late.length > 1 ? 'have' : 'has'} yet to `
+           + `catch up. Member ${all.leader} leads.`;
   if (unknown.length)
     return `Member ${all.leader} leads ${count}. This page cannot ask ${members(unknown)}.`;
   if (started.length === 1)

@@ -51,7 +51,11 @@ let past = new History();
 let log = new Log(draw, application.commandView);
 
 const contacts = new Contacts(new URL(location.href), restart, meet);
-contacts.replaced = forgetPast;
+contacts.replaced = () => {
+  forgetPast();
+  memberDialog.reset();
+  pages.distrust?.();
+};
 const memberDialog = new MemberDialog(draw, {
   of: id => contacts.addressOf(id),
   place: () => hasList() ? link('members') : '',

@@ -17,20 +17,25 @@ import {counted, listed, members, number} from './text.js';
  * Says who the members are after a change.
  * @param {ChangeResult} result
  * @param {boolean} isDone
+ * @param {number[]} missing The members that are down.
  */
-export function outcome({members: all, losses_survived: spare}, isDone) {
+export function outcome({members: all, losses_survived: survived}, isDone, missing) {
   const of = (/** @type {(x: ChangeResult['members'][0]) => unknown} */ fits) =>
     all.filter(fits).map(x => x.id);
   const voters = of(x => x.voter && !x.leave);
   const coming = of(x => !x.voter && x.promote);
   const learners = of(x => !x.voter && !x.promote);
+  const down = voters.filter(id => missing.includes(id));
+  const spare = Math.max(survived - down.length, 0);
+  const further = down.length ? 'further voter' : 'voter';
   return [
     `${isDone ? 'Now' : 'Then'} the voters are ${members(voters)}.`,
     coming.length && `As soon as ${coming.length > 1 ? 'they have' : 'it has'} `
                      + `started and caught up, also ${members(coming)}.`,
     learners.length && `Learners: ${listed(learners)}.`,
-    spare ? `${counted(spare, 'voter')} may fail, and the cluster still serves.`
-          : 'If a voter fails, the cluster stops until it is back.',
+    down.length && `Down at the moment: ${members(down)}.`,
+    spare ? `${counted(spare, further)} may fail, and the cluster still serves.`
+          : `If a ${further} fails, the cluster stops until it is back.`,
   ].filter(Boolean).join(' ');
 }
 
@@ -143,7 +148,7 @@ export class MemberDialog {
         : shown ? [finding && h(`div.summary.${finding.level}`, {}, explanation(finding)),
                    this.#details(shown), this.#changes(shown)]
           : h('p', {}, 'It is not a member any more.'),
-      this.#plan && this.#planView(this.#plan),
+      this.#plan && this.#planView(this.#plan, cluster),
     ];
   }
 
@@ -258,15 +263,19 @@ export class MemberDialog {
     ];
   }
 
-  /** @param {Plan} plan */
-  #planView(plan) {
+  /**
+   * @param {Plan} plan
+   * @param {Cluster} cluster
+   */
+  #planView(plan, cluster) {
+    const down = cluster.members.filter(x => x.state === 'down').map(x => x.id);
     const {title, change, result, problem, step} = plan;
     const isReady = step === 'tried' && !problem && (result || !change);
     return h('section.plan', {role: 'status'},
       h('h3', {}, step === 'done' ? `${title}: done` : title),
       step === 'busy' && h('p', {}, 'The leader is asked…'),
       problem && h('p.problem', {}, problem),
-      result && !problem && h('p', {}, outcome(result, step === 'done')),
+      result && !problem && h('p', {}, outcome(result, step === 'done', down)),
       !change && step === 'tried' && !problem && h('p', {},
         'Requests wait for a moment meanwhile.'),
       step === 'done' && plan.adds && result && h('p', {}, advice.start(result.members)),

@@ -85,6 +85,23 @@ const isConnected = (x, all) =>
  */
 export const isRunning = (x, all) => isRefused(x) || isConnected(x, all);
 
+/** @param {MemberView} x */
+export const hasLostDirectory = x => /lost its directory/.test(x.refusal ?? '')
+  || x.explained.some(y => y.code === 'no_cluster');
+
+/** Whether it runs, but cannot stand in for another member yet. @param {MemberView} x */
+export const catchesUp = x => !x.isNew && Boolean(
+  x.status?.waiting_for || x.member.promote || x.peer?.state === 'snapshot'
+  || x.explained.some(y => y.code === 'applying'));
+
+/** @type {Rule} */
+function emptied(x, all) {
+  if (x.state !== 'down' || x.status || !hasLostDirectory(x))
+    return null;
+  return about(x, 'bad', 'no directory', 'runs, but has lost its directory.',
+               `It needs a leader to get the data again.${spare(all)}`);
+}
+
 /** @type {Rule} */
 function refused(x, all) {
   if (x.state !== 'down' || !isRefused(x))
@@ -321,8 +338,8 @@ function wasSilent(x, _all, history) {
 }
 
 /** The first one that applies explains the others. */
-const rules = [refused, notStarted, cutOff, down, slowAnswers, slowDisk, slowNetwork,
-               slowProcess, behind, wasSilent];
+const rules = [refused, notStarted, emptied, cutOff, down, slowAnswers, slowDisk,
+               slowNetwork, slowProcess, behind, wasSilent];
 
 /**
  * Returns what is wrong with a member; null if nothing is.

@@ -3,6 +3,7 @@
 import {chartView, shownTime} from './chart.js';
 import {h} from './dom.js';
 import {allIsWell, whyNotAsked} from './findings.js';
+import {catchesUp} from './member_findings.js';
 import {table} from './table.js';
 import {duration, number} from './text.js';
 
@@ -36,9 +37,10 @@ export function explanation({level, text, help}) {
  */
 export function summary(found, cluster) {
   const [first, ...others] = found;
+  const level = cluster.members.some(catchesUp) ? 'note' : 'good';
   if (!first || first.level === 'note')
-    return h('section.summary.good', {'aria-label': 'Summary'},
-             h('p.first', {}, sign('good'), h('span', {}, allIsWell(cluster))),
+    return h(`section.summary.${level}`, {'aria-label': 'Summary'},
+             h('p.first', {}, sign(level), h('span', {}, allIsWell(cluster))),
              cluster.members.some(x => x.state === 'unknown')
              && h('p', {}, whyNotAsked(location.protocol === 'https:'),
                   ' Choose a member below to see or correct that address.'),
@@ -58,6 +60,8 @@ function stateOf(x, finding) {
     return [sign(finding.level), ' ', finding.short];
   if (x.state === 'unknown')
     return [sign('note'), ' cannot be asked from here'];
+  if (catchesUp(x))
+    return [sign('note'), ' catches up'];
   return [sign('good'), x.leads || x.behind === null ? ' up' : ' up to date'];
 }
 

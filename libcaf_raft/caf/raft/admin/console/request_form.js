@@ -1,6 +1,6 @@
 // The page that sends the commands and queries of the application.
 
-import {askNode, failure, Refused} from './api.js';
+import {askNode, failure, leavesDoubt} from './api.js';
 import {field, h} from './dom.js';
 import {Reading} from './reading.js';
 import {bodyOf, requestTypes} from './request_types.js';
@@ -103,12 +103,9 @@ export class RequestForm {
       const answer = response.status === 200 ? await response.text().catch(() => '') : '';
       return {text: answer ? 'Done. The answer:' : 'Done, but the answer is lost.', answer};
     } catch (error) {
-      const isUnknown = isCommand && error instanceof Refused && error.isUnknown;
-      if (isUnknown)
+      if (isCommand && leavesDoubt(error))
         this.#doubts.set(request, key);
-      const earlier = !isUnknown && this.#doubts.has(request);
-      return {text: failure(error) + (earlier ? ' The earlier attempt may have been done.' : ''),
-              isProblem: true};
+      return {text: failure(error, this.#doubts.has(request)), isProblem: true};
     }
   }
 }

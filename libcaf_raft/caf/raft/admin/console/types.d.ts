@@ -46,6 +46,8 @@ export interface Pages {
    * @param refusal Why the token may not see the cluster; null if it may.
    */
   reset(refusal: Refused | null): void;
+  /** Another cluster answers at this address, so no change may rest on what was read. */
+  distrust?(): void;
   /** Null if no dialog is open. */
   dialogView?(): Child;
   closeDialog?(): void;
