@@ -232,12 +232,37 @@ TEST_CASE_FIXTURE(cluster, "a start finishes the deletion of a group") {
   start({1, 2, 3});
   nodes.erase(3);
   const auto gone = in_catalog::own_group + 900;
+  std::ofstream{directory(3) + "/" + to_string(gone) + ".types"} << "types";
   storage::mark_drop(directory(3), gone, true);
   REQUIRE(has_files(3, gone));
   start({3});
   CHECK(is_dropped(3, gone));
   CHECK(eventually(
     [&] { return ask(at[3], in_catalog::list{}) && !has_files(3, gone); }));
+}
+
+TEST_CASE_FIXTURE(cluster,
+                  "a half-dropped group is no copy, unless it has run again") {
+  start({1, 2, 3});
+  auto a = ask(at[1], in_catalog::create{"a"}).value().id;
+  REQUIRE(count(3, "a", 1) == 1);
+  nodes.erase(3);
+  auto has_copy = [&] {
+    auto member = offline::stopped_member::open(directory(3));
+    return std::ranges::count(member.value()->groups, a,
+                              &offline::stored_group::group)
+           == 1;
+  };
+  storage::mark_drop(directory(3), a, true);
+  CHECK_FALSE(has_copy());
+  // As 0.3.0 does when it starts a member.
+  auto name = directory(3) + "/" + to_string(a);
+  fs::copy_file(name + ".dropping", name + ".types");
+  CHECK(has_copy());
+  start({3});
+  CHECK(count(3, "a", 1) == 2);
+  CHECK(!fs::exists(name + ".dropping"));
+  CHECK(dropped.empty());
 }
 
 TEST_CASE_FIXTURE(cluster, "a group moves to a node that has joined, and "

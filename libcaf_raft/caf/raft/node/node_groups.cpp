@@ -281,8 +281,6 @@ result_of<actor> node::start_catalog(const in_catalog::options& cfg,
   };
   host.mark_drop = std::bind_front(&storage::mark_drop, impl_->cfg.data_dir);
   host.half_dropped = std::move(*half_dropped);
-  std::erase_if(host.half_dropped,
-                [](group_id x) { return x <= in_catalog::own_group; });
   host.hold_open = [self = impl_] {
     return self->watch_closing(std::shared_ptr<void>{self});
   };

@@ -60,6 +60,11 @@ public:
         last_write = std::max<wall_time>(
           last_write,
           std::chrono::file_clock::to_sys(fs::last_write_time(path_ + name)));
+    // The application may have deleted a part of their state.
+    for (auto group : storage::half_dropped_groups(path_))
+      if (found_.groups.erase(group) > 0)
+        remarks.push_back("group " + to_string(group)
+                          + " is left out, since its deletion has begun");
     for (auto& x : found_.groups) {
       groups.push_back(x.second.summary);
       if (x.second.has_intact_snapshot)

@@ -68,13 +68,19 @@ constexpr auto outdated_file = "OUTDATED";
 /// Has the files while they are being set aside.
 constexpr auto unfinished_folder = "/damaged.new";
 
+constexpr auto types_extension = ".types";
 constexpr auto drop_extension = ".dropping";
+
+std::string file_of_group(const std::string& directory, group_id group,
+                          const char* extension) {
+  return fmt::format("{}/{}{}", directory, group.value, extension);
+}
 
 /// Returns the names of the files that `keep_types` and `mark_drop` have written.
 std::vector<std::string> files_of_groups(const std::string& directory) {
   std::vector<std::string> result;
   for (auto& x : fs::directory_iterator{directory})
-    if (x.path().extension() == ".types"
+    if (x.path().extension() == types_extension
         || x.path().extension() == drop_extension)
       result.push_back(x.path().filename());
   return result;
@@ -267,25 +273,28 @@ std::optional<std::string> why_outdated(const std::string& directory) {
   return read_mark(directory, outdated_file);
 }
 
+// The mark is the group's file of types under another name, so it needs no space. And
+// 0.3.0, which ignores marks, writes that file again if it starts a member of the group.
+
 void mark_drop(const std::string& directory, group_id group, bool has_begun) {
-  auto path = fmt::format("{}/{}{}", directory, group.value, drop_extension);
-  try {
-    if (has_begun)
-      file::open(path, O_WRONLY | O_CREAT);
-    else if (!fs::remove(path))
-      return;
-    sync_directory(directory);
-  } catch (const storage_error& x) {
-    if (!has_begun || x.why().code != errc::no_space)
-      throw;
-  }
+  auto types = file_of_group(directory, group, types_extension);
+  auto mark = file_of_group(directory, group, drop_extension);
+  if (!fs::exists(has_begun ? types : mark))
+    return;
+  if (has_begun)
+    give_name(types, mark);
+  else
+    fs::remove(mark);
+  sync_directory(directory);
 }
 
 std::set<group_id> half_dropped_groups(const std::string& directory) {
   std::set<group_id> result;
   for (fs::path x : files_of_groups(directory))
-    if (x.extension() == drop_extension)
-      result.emplace(std::strtoull(x.c_str(), nullptr, 10));
+    if (group_id group{std::strtoull(x.c_str(), nullptr, 10)};
+        group > in_catalog::own_group && x.extension() == drop_extension
+        && !fs::exists(file_of_group(directory, group, types_extension)))
+      result.insert(group);
   return result;
 }
 
@@ -329,8 +338,11 @@ result_of<done> keep_types(const std::string& directory, group_id group,
                            group_id like) {
   auto is_outdated = false;
   auto result = guarded([&]() -> result_of<done> {
-    auto path = fmt::format("{}/{}.types", directory, group.value);
+    auto path = file_of_group(directory, group, types_extension);
     auto found = read_whole(path);
+    // Beside this file, a mark is outdated.
+    if (!found.empty())
+      mark_drop(directory, group, false);
     auto stored = has_data && !types.empty() ? found : std::string{};
     auto conflict = detail::type_conflict(types, stored,
                                           detail::types_of::stored_data);
@@ -348,7 +360,7 @@ result_of<done> keep_types(const std::string& directory, group_id group,
       return done{};
     // Those of the catalog are ours, and a full node must be able to remove groups.
     is_outdated = !stored.empty() && group != in_catalog::own_group;
-    auto twin = fmt::format("{}/{}.types", directory, like.value);
+    auto twin = file_of_group(directory, like, types_extension);
     // The other group may be dropped at this moment, by another thread.
     auto theirs = guarded([&] { return read_whole(twin); });
     if (found.empty() && theirs && *theirs == wanted

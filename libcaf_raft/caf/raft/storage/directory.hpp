@@ -93,8 +93,8 @@ void mark_outdated(const std::string& directory, const std::string& reason);
 /// Returns the reason of `mark_outdated`, if that was called. Throws.
 std::optional<std::string> why_outdated(const std::string& directory);
 
-/// Durably notes that the deletion of a group has begun, or has ended. If the disk has no
-/// room even for an empty file, it notes nothing: the deletion makes room. Throws.
+/// Durably notes that the deletion of a group has begun, or has ended. Notes nothing for a
+/// group without a description of its types (`keep_types`). Throws.
 void mark_drop(const std::string& directory, group_id group, bool has_begun);
 
 /// Returns the groups whose deletion has begun and not ended. Throws.
