@@ -107,6 +107,7 @@ void writer::set_complete(raft::wall_time at) {
 void writer::inspect(raft::index_t applied, raft::wall_time now) {
   auto then = std::exchange(inspections_.last, now);
   auto wanted = std::exchange(inspected_, applied);
+  counts_.failure_of_base.clear();
   try {
     if (auto files = list(path_); then && has_current_base(files)
                                   && last_index(files, cluster_) >= wanted)
@@ -399,7 +400,7 @@ void writer::end_base(const raft::result_of<raft::index_t>& index,
     // A single failure is normal, as when a new cluster switches its version.
     auto is_first = !std::exchange(failed_bases_.last, now);
     if (!is_first)
-      counts_.failure = index.error().text;
+      counts_.failure_of_base = index.error().text;
     failed_bases_.pause = std::clamp(2 * failed_bases_.pause,
                                      shortest_base_pause, longest_base_pause);
     return cfg_.say(is_first ? raft::log_level::info : raft::log_level::error,
@@ -408,6 +409,7 @@ void writer::end_base(const raft::result_of<raft::index_t>& index,
                                 index.error().text));
   }
   failed_bases_ = {};
+  counts_.failure_of_base.clear();
   attempt(now, [&] {
     std::filesystem::rename(path_ / unfinished_base,
                             path_ / name_of("base", *index, now));

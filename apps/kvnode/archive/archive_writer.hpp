@@ -37,6 +37,8 @@ public:
     uint64_t gaps = 0;
     /// The last failure since `complete_at`; empty if there was none.
     std::string failure{};
+    /// Why several attempts to write a base have failed. An older one may still serve.
+    std::string failure_of_base{};
   };
 
   explicit writer(settings cfg) : cfg_(std::move(cfg)) {

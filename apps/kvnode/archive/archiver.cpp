@@ -116,11 +116,13 @@ writer::numbers archiver::counts() const {
 }
 
 std::optional<raft::finding> archive_finding(const writer::numbers& counts) {
-  if (counts.failure.empty())
+  const auto& why = counts.failure.empty() ? counts.failure_of_base
+                                           : counts.failure;
+  if (why.empty())
     return std::nullopt;
   return raft::finding{
     "archive_fails", raft::log_level::warning,
-    "This member cannot write its archive: " + counts.failure + ".",
+    "This member cannot write its archive: " + why + ".",
     "Check the directory of --archive-dir. The member tries again by itself."};
 }
 

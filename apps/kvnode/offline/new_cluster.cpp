@@ -24,9 +24,9 @@ namespace {
 
 /// Without this line, the service would start from its former directory.
 std::string line_for_directory(const new_cluster_settings& cfg) {
-  return fmt::format(
-    "    data-dir = {}\n",
-    on_one_line(std::filesystem::absolute(cfg.data_dir).string()));
+  auto path = on_one_line(std::filesystem::absolute(cfg.data_dir).string());
+  return fmt::format("    data-dir = {1}{0}{1}\n", path,
+                     shell_word(path) == path ? "" : "\"");
 }
 
 std::string instructions_for_all(const new_cluster_settings& cfg,

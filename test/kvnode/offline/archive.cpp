@@ -574,6 +574,20 @@ TEST_CASE_FIXTURE(archived_member, "a writer that is cut off gives way") {
   }
 }
 
+TEST_CASE_FIXTURE(archived_member,
+                  "bases that fail are a finding until one is written") {
+  put_each("a");
+  for (auto i = 0; i < 2; ++i) {
+    CHECK_FALSE(archive::archive_finding(writer->counts()));
+    writer->end_base(raft::failure{raft::errc::no_space, "no room"}, now);
+    put_each("b");
+  }
+  CHECK(archive::archive_finding(writer->counts()));
+  now += 24h * 30;
+  put_each("c");
+  CHECK_FALSE(archive::archive_finding(writer->counts()));
+}
+
 TEST_CASE_FIXTURE(archived_member, "an archive begins again after a failure") {
   put_each("a");
   fs::remove_all(home.path);
