@@ -102,6 +102,13 @@ TEST_CASE("a timer is set for the next question, the begin and the end of the "
   CHECK_FALSE(it.lease.next_change(t0 + 1200ms));
 }
 
+TEST_CASE("a late event of an earlier term does not end the work") {
+  leading it;
+  it.lease.role_is(false, ours - 1, t0);
+  confirm_until(it.lease, t0, t0 + 1200ms);
+  CHECK(it.lease.may_work(t0 + 1200ms) == ours);
+}
+
 TEST_CASE("even with a lease of zero, there is a pause between questions") {
   work_lease lease{0ms};
   lease.role_is(true, ours, t0);

@@ -225,6 +225,27 @@ TEST_CASE("a member refuses polls that are invalid or too many") {
   CHECK(all[0].code == expected);
 }
 
+TEST_CASE("a restarted member reports no members that its log has replaced") {
+  server_fixture it;
+  placed_configuration later{index_t{2}, initial_of_three()};
+  storage::recovered_log log;
+  log.state.term = term_t{1};
+  log.term_starts = {{term_t{1}, index_t{1}}};
+  log.last_index = later.index;
+  log.configurations = {later};
+  it.tell(it.server, formed{cluster_id{7}, initial_of_three()});
+  it.tell(it.server, recovered{log});
+  it.tell(it.server, snapshot_recovered{std::optional<snapshot_head>{}});
+  it.tell(it.server, disk_space{64 << 20, {}});
+  collector<members_committed, feed_ended> watcher{it.sys.system()};
+  follow_members(it.server, watcher.as<caf::actor>());
+  it.run_for(std::chrono::milliseconds(10));
+  CHECK(watcher.take<members_committed>().empty());
+  it.tell(it.server, members_known{later, later, {}});
+  it.run_for(std::chrono::milliseconds(10));
+  CHECK(watcher.take<members_committed>().at(0).index == later.index);
+}
+
 TEST_CASE("an actor at a member hears of changes up to the removal of that") {
   server_fixture it;
   it.begin();

@@ -32,8 +32,11 @@ public:
 
   // -- events -----------------------------------------------------------------
 
-  /// The role of this member, which may be the same as before.
+  /// The role of this member, which may be the same as before. The last event of
+  /// a group that was restored may follow the first ones of its successor.
   void role_is(bool leads, term_t term, time_point now) {
+    if (term < term_)
+      return;
     auto next = leads ? term : term_t{};
     if (next == term_)
       return;

@@ -107,14 +107,20 @@ applied_subscriptions::add(const submit& msg, log_read_id id, time_point now) {
     refuse(x, errc::invalid_argument, "this is no request of a feed");
   else if (x.asked.query)
     return std::move(x.asked.query);
+  else if (serve(id, x))
+    return std::nullopt;
   else if (waiting_.size() + reading_.size() >= max_polls)
     refuse(x, errc::overloaded, "too many feeds follow this member");
-  else if (!serve(id, x))
+  else
     waiting_.emplace(id, std::move(x));
   return std::nullopt;
 }
 
-void applied_subscriptions::committed(const placed_configuration& members) {
+void applied_subscriptions::committed(const placed_configuration& members,
+                                      index_t newest) {
+  // After a start, the member knows only of a commit that may be long past.
+  if (!members_.value && members.index < newest)
+    return;
   members_ = members;
   serve_polls();
 }

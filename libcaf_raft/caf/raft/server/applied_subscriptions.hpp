@@ -51,7 +51,8 @@ public:
   }
 
   /// This configuration is committed.
-  void committed(const placed_configuration& members);
+  /// @param newest The index of the newest one in the log.
+  void committed(const placed_configuration& members, index_t newest);
 
   /// Takes entries from the log. Ignores those that others have asked for.
   void take(const log_read& msg);

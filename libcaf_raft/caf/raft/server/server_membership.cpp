@@ -152,7 +152,7 @@ void server_state::on(const members_known& msg) {
   if (is_new)
     tell_all_removed();
   open_.committed(committed_, msg.reached);
-  subscriptions_.committed(committed_);
+  subscriptions_.committed(committed_, newest_at_);
   // The applier reports it later, perhaps after the end of a removed member.
   commit_reached(msg.commit);
   if (was_removed(env_.me.id))
