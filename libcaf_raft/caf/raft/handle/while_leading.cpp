@@ -90,13 +90,9 @@ private:
   }
 
   void stop_work() {
-    if (!work_ || std::exchange(is_stopping_, true))
-      return;
-    // It overtakes what the actor has yet to handle, such as a page of a feed.
-    work_->enqueue(
-      detail::parcel_from(nullptr, make_message_id(message_priority::high),
-                          exit_msg{actor_addr{}, exit_reason::user_shutdown}),
-      nullptr);
+    // Not with high priority: an actor that awaits a response would never get that.
+    if (work_ && !std::exchange(is_stopping_, true))
+      anon_send_exit(work_, exit_reason::user_shutdown);
   }
 
   scheduled_actor* self_;
