@@ -273,18 +273,24 @@ std::optional<std::string> why_outdated(const std::string& directory) {
   return read_mark(directory, outdated_file);
 }
 
-// The mark is the group's file of types under another name, so it needs no space. And
-// 0.3.0, which ignores marks, writes that file again if it starts a member of the group.
+// The mark is the group's file of types under another name. 0.3.0 ignores marks, but writes
+// that file again if it starts a member of the group.
 
 void mark_drop(const std::string& directory, group_id group, bool has_begun) {
   auto types = file_of_group(directory, group, types_extension);
   auto mark = file_of_group(directory, group, drop_extension);
   if (!fs::exists(has_begun ? types : mark))
     return;
-  if (has_begun)
-    give_name(types, mark);
-  else
-    fs::remove(mark);
+  try {
+    if (has_begun)
+      give_name(types, mark);
+    else
+      fs::remove(mark);
+  } catch (const storage_error& x) {
+    // Even a name can need a block, and only the deletion makes room.
+    if (x.why().code != errc::no_space)
+      throw;
+  }
   sync_directory(directory);
 }
 

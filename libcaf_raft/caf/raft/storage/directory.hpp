@@ -94,7 +94,8 @@ void mark_outdated(const std::string& directory, const std::string& reason);
 std::optional<std::string> why_outdated(const std::string& directory);
 
 /// Durably notes that the deletion of a group has begun, or has ended. Notes nothing for a
-/// group without a description of its types (`keep_types`). Throws.
+/// group without a description of its types (`keep_types`), or if the disk has no room for
+/// a name. Throws.
 void mark_drop(const std::string& directory, group_id group, bool has_begun);
 
 /// Returns the groups whose deletion has begun and not ended. Throws.
