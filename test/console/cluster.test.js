@@ -142,7 +142,7 @@ test('voters without their directories are not told to start', () => {
 
 test('voters that are down do not count as spare ones after a change', () => {
   const result = {index: 1, losses_survived: 1,
-                  members: [1, 3, 4].map(id => ({id, address: '', voter: true}))};
+                  members: [1, 3, 4].map(id => ({id, address: '', voter: true, leave: id === 3}))};
   assert.match(outcome(result, true, [2]), /1 voter may fail/);
   assert.match(outcome(result, true, [3]), /member 3\. If a further voter fails, the cluster stops/);
 });

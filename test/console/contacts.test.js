@@ -8,7 +8,7 @@ test('the members of a former cluster are forgotten', async () => {
   let credentials;
   globalThis.fetch = async (_, options) => {
     credentials = options?.credentials;
-    const body = {...status, members: [{id: 1}], findings: []};
+    const body = {members: [{id: 1}], ...status, findings: []};
     return /** @type {Response} */ ({ok: true, json: async () => body});
   };
   const contacts = new Contacts(new URL('http://127.0.0.1/'), () => {}, () => {});
@@ -24,6 +24,9 @@ test('the members of a former cluster are forgotten', async () => {
   assert.deepEqual(await knownAfter({id: 2, term: 9, cluster_id: 'a'}), [1, 2]);
   assert.deepEqual(await knownAfter({id: 1, term: 1, cluster_id: 'b'}), [1]);
   assert.equal(replacements, 1);
+  await knownAfter({id: 1, term: 0, cluster_id: null, members: []});
+  await knownAfter({id: 1, term: 1, cluster_id: 'c'});
+  assert.equal(replacements, 2);
   // A proxy in front of the member may need its cookie.
   assert.equal(credentials, 'same-origin');
 });

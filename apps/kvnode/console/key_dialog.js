@@ -2,7 +2,7 @@
 // every change names the version that it replaces. What was typed is kept until it is
 // written or discarded.
 
-import {failure, leavesDoubt, Refused} from './api.js';
+import {failure, leavesDoubt, notDone, Refused} from './api.js';
 import {isSame, noBytes} from './bytes.js';
 import {button, field, h} from './dom.js';
 import {Draft, editableBytes} from './draft.js';
@@ -279,7 +279,8 @@ async function change(draft, value, shown) {
   if (value ? found && isSame(found.value, value) : !found)
     return;
   Object.assign(draft, {conflict: found, isForeign: false});
-  draft.problem = !found ? 'Not done: the key has been deleted meanwhile.'
-    : shown ? 'Not done: the key has changed since it was read. This is its value now:'
-      : 'Not done: the key exists already. This is its value:';
+  draft.problem = notDone(
+    !found ? 'the key has been deleted meanwhile.'
+      : shown ? 'the key has changed since it was read. This is its value now:'
+        : 'the key exists already. This is its value:', draft.isInDoubt);
 }

@@ -1,7 +1,7 @@
 // Deletes all keys with a prefix, after a question that says which they are. If one of
 // them is written before the answer, nothing is deleted and the question is asked again.
 
-import {failure, leavesDoubt} from './api.js';
+import {failure, leavesDoubt, notDone} from './api.js';
 import {button, h} from './dom.js';
 import {deletePrefix, firstKeys} from './key_api.js';
 import {Reading} from './reading.js';
@@ -62,7 +62,7 @@ export class PrefixDialog {
 
   #askAgain() {
     this.#wasWritten = true;
-    this.#problem = 'Not done: some of these keys were written meanwhile.';
+    this.#problem = notDone('some of these keys were written meanwhile.', this.#isInDoubt);
     this.#keys.clear();
     this.#keys.load();
   }

@@ -35,11 +35,16 @@ export class Refused extends Error {
 export function failure(error, isInDoubt = false) {
   if (leavesDoubt(error))
     return `Not known: ${error.message}. Try again: it is not done twice.`;
-  const why = error instanceof Refused ? error.message : String(error);
-  return isInDoubt
-    ? `Not known: an earlier attempt may take effect, or has. This one was not done: ${why}.`
-    : `Not done: ${why}.`;
+  return notDone(`${error instanceof Refused ? error.message : error}.`, isInDoubt);
 }
+
+/**
+ * @param {string} why
+ * @param {boolean} isInDoubt As for `failure`.
+ */
+export const notDone = (why, isInDoubt) => isInDoubt
+  ? `Not known: an earlier attempt may have been done, or be done later. This one was not: ${why}`
+  : `Not done: ${why}`;
 
 /**
  * @param {unknown} error

@@ -45,6 +45,9 @@ export class Contacts {
    *  addresses go with that of this page. @type {Map<number, Member>} */
   #homes = new Map;
 
+  /** It outlasts the answers of an empty member. @type {string | null} */
+  #lastCluster = null;
+
   /** When the token was entered. */
   #tokenAt = 0;
 
@@ -151,10 +154,13 @@ export class Contacts {
    */
   #noteAnswer({status, explained}, asked, isHome) {
     // After a restore, another cluster answers at the same addresses.
-    if (isHome && status.members.length && this.#cluster
-        && status.cluster_id !== this.#cluster) {
-      this.#forget();
-      this.replaced();
+    if (isHome && status.members.length) {
+      const before = this.#cluster ?? this.#lastCluster;
+      this.#lastCluster = status.cluster_id;
+      if (before && status.cluster_id !== before) {
+        this.#forget();
+        this.replaced();
+      }
     }
     const last = this.all.get(status.id);
     const at = performance.now();

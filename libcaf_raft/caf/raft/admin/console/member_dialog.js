@@ -25,7 +25,7 @@ export function outcome({members: all, losses_survived: survived}, isDone, missi
   const voters = of(x => x.voter && !x.leave);
   const coming = of(x => !x.voter && x.promote);
   const learners = of(x => !x.voter && !x.promote);
-  const down = voters.filter(id => missing.includes(id));
+  const down = of(x => x.voter && missing.includes(x.id));
   const spare = Math.max(survived - down.length, 0);
   const further = down.length ? 'further voter' : 'voter';
   return [
