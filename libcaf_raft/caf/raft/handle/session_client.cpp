@@ -184,7 +184,7 @@ private:
   static constexpr size_t max_spare = 1024;
 
   static constexpr auto replaced_text
-    = "the group was restored, which has ended all its sessions";
+    = "the group was restored, so this handle has given up its sessions";
 
   /// An operation without an outcome. All attempts have its id.
   struct call {
@@ -512,9 +512,9 @@ private:
       return "the command was applied at index " + to_string(result.entry.index)
              + ", but this member does not have its answer";
     if (x.tries.is_decided)
-      return opens(x)
-               ? "the group has too many sessions"
-               : "a question about its fate has cancelled this operation";
+      return opens(x) ? "the group has too many sessions"
+                      : "this operation was cancelled, by a question about its "
+                        "fate or by skipping its entry";
     if (std::holds_alternative<op::settle>(x.what)
         && x.tries.code == errc::session_ended)
       return "the group does not remember this operation, or it was not sent "
