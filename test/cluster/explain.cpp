@@ -351,6 +351,14 @@ TEST_CASE("the leader tells which members are down, slow or behind") {
     {leading(), [](status& x) { lose(x, 3), x.peers[1].last_ack = 9s; },
      "unreachable 3"},
     {leading(), [](status& x) { x.peers[1].last_ack = 1s; }, "member_silent 3"},
+    {leading(),
+     [](status& x) {
+       auto rest = conf({1, 2});
+       rest.removed = {server_id{3}};
+       x.members.value = std::make_shared<configuration>(rest);
+       x.peers[1].last_ack = 1s;
+     },
+     ""},
     {leading(), [](status& x) { x.peers[1].match_index = index_t{4000}; },
      "member_behind 3"},
     {leading(), [](status& x) { x.peers[1].match_index = index_t{4001}; }, ""},

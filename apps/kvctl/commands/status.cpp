@@ -180,7 +180,8 @@ void add_findings(const member_status& x,
     to.push_back({x.endpoint, id, "-", "nothing waits"});
   for (auto& found : findings) {
     to.push_back(
-      {x.endpoint, id, cell(found.at("level")), cell(found.at("text"))});
+      {x.endpoint, id, cell(found.at("level")),
+       cell(found.at("text")) + " [" + cell(found.at("code")) + "]"});
     if (!found.at("advice").is_null())
       to.push_back({"", "", "", cell(found.at("advice"))});
   }

@@ -128,9 +128,9 @@ TEST_CASE("an explanation has a row for each finding, and what helps below") {
   auto well = json::parse(R"({"id":2,"term":5,"leader":2,"findings":[]})");
   CHECK(shown("explain", {stuck, well, down})
         == "ENDPOINT  MEMBER  LEVEL  EXPLANATION\n"
-           "h:1       1       error  The disk\\nhangs.\n"
+           "h:1       1       error  The disk\\nhangs. [disk_stuck]\n"
            "                         Check it.\n"
-           "h:1       1       info   Reads wait.\n"
+           "h:1       1       info   Reads wait. [applying]\n"
            "h:2       2       -      nothing waits\n"
            "h:3       -       -      refused\n");
 }

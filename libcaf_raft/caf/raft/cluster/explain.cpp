@@ -506,7 +506,7 @@ void followers(const status& x, findings& to) {
       .about({next});
   for (auto& y : x.peers) {
     auto behind = x.commit_index - std::min(y.match_index, x.commit_index);
-    if (is_unreachable(x, y.id))
+    if (is_unreachable(x, y.id) || core::is_removed(*x.members.value, y.id))
       continue;
     if (is_long(x, y.last_ack))
       to.add("member_silent", warning, "Member {} has not answered for {}.",
