@@ -38,8 +38,8 @@ public:
         throw std::runtime_error{fmt::format(
           "its database had made entry {} durable, but ends at entry {}. Put "
           "the database back; salvage and recovery need a copy of it. If it is "
-          "lost and the other members are a "
-          "majority, restart this member with an empty directory and database",
+          "lost and the other members are a majority, restart this member with "
+          "an empty directory and database",
           durable.value, found.value)};
     });
   }
