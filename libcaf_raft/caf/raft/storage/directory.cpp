@@ -279,12 +279,14 @@ std::optional<std::string> why_outdated(const std::string& directory) {
 void mark_drop(const std::string& directory, group_id group, bool has_begun) {
   auto types = file_of_group(directory, group, types_extension);
   auto mark = file_of_group(directory, group, drop_extension);
-  if (!fs::exists(has_begun ? types : mark))
+  auto must_rename = has_begun && fs::exists(types);
+  // An earlier attempt may have left a mark that is not durable.
+  if (!must_rename && !fs::exists(mark))
     return;
   try {
-    if (has_begun)
+    if (must_rename)
       give_name(types, mark);
-    else
+    else if (!has_begun)
       fs::remove(mark);
   } catch (const storage_error& x) {
     // Even a name can need a block, and only the deletion makes room.
