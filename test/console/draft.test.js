@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {failure, Refused} from '../../libcaf_raft/caf/raft/admin/console/api.js';
+import {changeMembers, failure, Refused} from '../../libcaf_raft/caf/raft/admin/console/api.js';
 import {Draft, editableBytes} from '../../apps/kvnode/console/draft.js';
+import {deletePrefix} from '../../apps/kvnode/console/key_api.js';
 import {KeyDialog} from '../../apps/kvnode/console/key_dialog.js';
+import {StorePages} from '../../apps/kvnode/console/store_pages.js';
 import {textOf, utf8} from '../../libcaf_raft/caf/raft/admin/console/text.js';
 
 /** @param {string | Uint8Array} value */
@@ -54,6 +56,13 @@ test('a change that a proxy has given up may have been done', () => {
   assert.match(failure(new Refused(503, 'no_leader', 'no leader')), /^Not done/);
 });
 
+test('a change whose answer breaks off may have been done', async () => {
+  globalThis.fetch = async () => new Response('{"succ');
+  for (const change of [() => deletePrefix(utf8('a'), 1),
+                        () => changeMembers({method: 'DELETE', path: 'members/2'}, 1)])
+    assert.match(String(await change().catch(failure)), /^Not known/);
+});
+
 /** Opens the key `k`, and returns what the dialog says after each attempt to write it.
  *  @param {(dialog: KeyDialog) => void} before
  *  @param {Response[]} answers One for each attempt. */
@@ -84,9 +93,11 @@ test('a refused repetition does not end the doubt about a write', async () => {
 });
 
 test('a key that was read from another cluster is shown before it is written', async () => {
-  const [said] = await saidAfter(
-    x => x.distrust(), Response.json({items: [{key: 'k', value: 'eA==', version: 1}]}));
-  assert.match(said, /the key has changed/);
+  const said = await saidAfter(
+    x => x.distrust(), Response.json({items: []}),
+    Response.json({items: [{key: 'k', value: 'eA==', version: 1}]}));
+  assert.match(said[0], /the key has been deleted/);
+  assert.match(said[1], /the key has changed/);
 });
 
 test('a new key stays in its folder, even if no field can hold that name', () => {
@@ -96,4 +107,21 @@ test('a new key stays in its folder, even if no field can hold that name', () =>
     draft.name = draft.name.replaceAll('\n', '') + 'x';
     assert.deepEqual([...draft.key], [...folder, ...utf8('x')]);
   }
+});
+
+test('the keys of a replaced cluster are not offered while the new one refuses reads', async () => {
+  let drawn = () => {};
+  const pages = new StorePages(() => drawn());
+  const shown = async () => {
+    await new Promise(resolve => { drawn = () => resolve(null); });
+    return JSON.stringify(pages.view('keys'));
+  };
+  globalThis.fetch = async () => Response.json({items: [{key: 'former', value: '', version: 1}]});
+  pages.show('keys');
+  assert.match(await shown(), /former/);
+  globalThis.fetch = async () => Response.json({error: 'no_leader'}, {status: 503});
+  pages.distrust();
+  const after = await shown();
+  pages.show(null);
+  assert.doesNotMatch(after, /former/);
 });

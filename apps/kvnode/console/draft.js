@@ -44,7 +44,7 @@ export class Draft {
   problem = '';
   /** Whether a change may still take effect. */
   isInDoubt = false;
-  /** Whether the key was read from another cluster, whose versions mean nothing here. */
+  /** Whether `pair` was read from another cluster, whose versions mean nothing here. */
   isForeign = false;
   isBusy = false;
   /** The text as formatted JSON; null if it is something else. @type {string | null} */

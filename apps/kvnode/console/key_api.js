@@ -1,6 +1,6 @@
 // Requests for keys.
 
-import {ask, patience, Refused} from './api.js';
+import {ask, patience, Refused, resultOf} from './api.js';
 import {base64, isSame, noBytes} from './bytes.js';
 import {bytesOf, percentEncoded, unescaped, utf8} from './text.js';
 
@@ -183,6 +183,6 @@ export async function deletePrefix(prefix, revision) {
   const body = JSON.stringify({
     if: revision === null ? [] : {...keys, version: {less: revision + 1}},
     then: {delete: keys}});
-  const {succeeded, results} = await (await ask('txn', {method: 'POST', body})).json();
+  const {succeeded, results} = await resultOf(await ask('txn', {method: 'POST', body}));
   return succeeded ? results[0].delete.count : null;
 }

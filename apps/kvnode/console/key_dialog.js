@@ -108,8 +108,11 @@ export class KeyDialog {
 
   /** Lets each draft look at its key before it writes. */
   distrust() {
-    for (const draft of this.#drafts.values())
+    for (const draft of this.#drafts.values()) {
       draft.isForeign = true;
+      if (draft.conflict !== undefined)
+        Object.assign(draft, {conflict: undefined, problem: ''});
+    }
   }
 
   /** Whether something would be lost with the page. */
@@ -266,7 +269,7 @@ async function change(draft, value, shown) {
   const {key} = draft;
   const version = shown?.version ?? 0;
   try {
-    if (!draft.isForeign || !shown)
+    if (!shown || shown !== draft.pair || !draft.isForeign)
       return await (value ? writeKey(key, value, version, shown?.lease)
                           : deleteKey(key, version));
   } catch (error) {
@@ -278,7 +281,7 @@ async function change(draft, value, shown) {
   // An earlier attempt, whose answer was lost, may have done it.
   if (value ? found && isSame(found.value, value) : !found)
     return;
-  Object.assign(draft, {conflict: found, isForeign: false});
+  draft.conflict = found;
   draft.problem = notDone(
     !found ? 'the key has been deleted meanwhile.'
       : shown ? 'the key has changed since it was read. This is its value now:'

@@ -74,7 +74,8 @@ export class PrefixDialog {
         button('Close', close)),
       this.#problem && h('p.problem', {role: 'alert'}, this.#problem),
       this.#deleted === null ? this.#keys.view(x => this.#question(x))
-        : h('p', {role: 'status'}, `Deleted ${counted(this.#deleted, 'key')}.`));
+        : h('p', {role: 'status'}, this.#isInDoubt ? 'The keys are deleted.'
+          : `Deleted ${counted(this.#deleted, 'key')}.`));
   }
 
   /** @param {{keys: KeyInfo[], count: number, revision: number}} found */

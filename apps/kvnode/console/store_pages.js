@@ -59,7 +59,10 @@ export class StorePages {
     this.#prefixDialog?.close();
     this.#prefixDialog = null;
     this.#keyDialog.distrust();
-    this.#pages.forEach(x => x.reading.load());
+    for (const {reading} of this.#pages.values()) {
+      reading.clear();
+      reading.load();
+    }
   }
 
   /** @param {string | null} place The page that people see. */

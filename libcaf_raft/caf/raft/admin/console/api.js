@@ -104,6 +104,15 @@ export async function askNode(path, how = {}, isRead = !how.method) {
 }
 
 /**
+ * Reads the answer to a change, which may break off after its status.
+ * @param {Response} response
+ */
+export const resultOf = response => response.json().catch(() => {
+  throw new Refused(0, 'outcome_unknown', 'the answer was cut off; the change may have '
+                    + 'taken effect');
+});
+
+/**
  * Reads how a member is; throws if it does not answer.
  * @param {string} address Of its console; empty: that of this page.
  * @param {string | null} cluster A member answers pages of others only if they
@@ -170,7 +179,7 @@ export async function changeMembers({method, path, body}, index) {
   const response = await ask(index === null ? `${path}?dry_run` : path, {
     method, body: body && JSON.stringify(body),
     headers: index === null ? {} : {'If-Match': `"${index}"`}}, index === null);
-  return response.json();
+  return index === null ? response.json() : resultOf(response);
 }
 
 /** @param {number} to */
