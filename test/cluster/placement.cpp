@@ -319,9 +319,47 @@ TEST_CASE_FIXTURE(
   create("123");
   state.apply(++last,
               in_catalog::move_group{"0", {server_id{2}, server_id{3}}});
-  set_health("3", node_health::lost);
+  SUBCASE("the node is lost") {
+    set_health("3", node_health::lost);
+  }
+  SUBCASE("the node is down, and retired") {
+    set_health("3", node_health::down);
+    node(3).is_retiring = true;
+  }
   begin();
   CHECK(next() == "123>124 lost_node;");
+}
+
+TEST_CASE("a retirement waits for the zone of a new node if that can matter") {
+  placed it{"aabcc"};
+  it.state.rules = {};
+  it.create("134");
+  it.node(4).is_retiring = true;
+  auto profile = std::exchange(it.node(5).profile, {});
+  CHECK(it.next() == "");
+  CHECK(it.problems() == "no_place ");
+  SUBCASE("the node tells its zone") {
+    it.node(5).profile = profile;
+    CHECK(it.next() == "134>135 retiring_node;");
+  }
+  SUBCASE("the node is retired") {
+    it.node(5).is_retiring = true;
+    CHECK(it.next() == "134>123 retiring_node;");
+  }
+  SUBCASE("the group lacks a copy") {
+    it.set_health("3", node_health::down);
+    CHECK(it.next() == "134>123 retiring_node;");
+  }
+  SUBCASE("another node is as good") {
+    it.node(2).profile.zone = "d";
+    CHECK(it.next() == "134>123 retiring_node;");
+  }
+}
+
+TEST_CASE_FIXTURE(placed, "a retired learner does not wait for a voter") {
+  node(3).is_retiring = node(4).is_retiring = true;
+  CHECK(change_of_catalog("123")
+        == change{change_kind::remove, {{server_id{4}, {}}}});
 }
 
 TEST_CASE_FIXTURE(

@@ -3,6 +3,8 @@
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/core/quorum.hpp"
 
+#include <fmt/format.h>
+
 #include <tuple>
 
 namespace caf::raft::in_catalog {
@@ -100,6 +102,8 @@ private:
         ++up;
       else if (members > 0 && !x.is_retiring)
         ++missing;
+      if (x.profile.newest == 0 && !is_to_be_left(state_, id))
+        unregistered_ = id;
     }
     result_.is_paused = missing > 0 && missing >= up;
   }
@@ -184,7 +188,7 @@ private:
                         const group_health& health) {
     auto present = present_nodes(x.members);
     auto is_urgent = std::ranges::any_of(present, [this](server_id id) {
-      return state_.node_at(id).contact.health == node_health::lost;
+      return is_to_be_left(state_, id) && !answers(state_, id);
     });
     auto is_patient = details.reason == move_reason::requested && !is_urgent;
     auto blocks = [&](server_id id) {
@@ -232,6 +236,8 @@ private:
     // All restored groups begin on one node.
     if (x.voters.size() == 1 && next.voters.size() > 1)
       lighten(next, x.voters.front());
+    if (reason == move_reason::retiring_node && awaits_zone(x, next))
+      return true;
     if (has_no_place)
       note(*x.listed, problem_kind::no_place,
            "no further node that works runs its version, or it avoids those "
@@ -239,6 +245,18 @@ private:
     if (next.voters == x.voters && next.learners == x.learners)
       return has_no_place || !may_move_freely(x);
     return plan(next, reason);
+  }
+
+  /// A whole group can wait for a new node, which may keep its majority out of one zone.
+  bool awaits_zone(const group& x, const group& next) {
+    if (!unregistered_ || x.health->copies < x.health->wanted
+        || crowding_of(next) <= crowding_of(x))
+      return false;
+    note(
+      *x.listed, problem_kind::no_place,
+      fmt::format("it waits until node {} has told its zone, or is retired; ",
+                  unregistered_.value));
+    return true;
   }
 
   bool spread(const group& x) {
@@ -351,6 +369,8 @@ private:
   std::set<std::string> named_;
   /// The nodes that have just failed a group. They are the last choice for all others.
   std::set<server_id> doubted_;
+  /// A node that was added, and has not told its zone and versions yet.
+  server_id unregistered_;
   std::vector<group> movable_;
   overview result_;
 };
@@ -541,10 +561,11 @@ news_of_nodes(const table& state, const status& leader, const options& cfg) {
 
 std::optional<change> change_of_nodes(const overview& plan,
                                       const configuration& nodes) {
-  // Those that are down go first: the majority may need the others until then.
+  // Voters that are up go last: their removal is refused while the majority needs them.
   auto in_turn = plan.nodes;
-  std::stable_partition(in_turn.begin(), in_turn.end(),
-                        [](auto& x) { return x.health != node_health::up; });
+  std::stable_partition(in_turn.begin(), in_turn.end(), [&](auto& x) {
+    return x.health != node_health::up || !has_node(nodes.voters, x.id);
+  });
   for (auto& x : in_turn) {
     auto comes = [&](auto& y) { return has_node(y.to, x.id); };
     if (x.members > 0 || std::ranges::any_of(plan.moves, comes))
