@@ -75,6 +75,12 @@ std::string reason_in(const outcome& x) {
   return x.text.empty() ? std::string{to_string(x.code)} : x.text;
 }
 
+std::string refusal_in(const outcome& x) {
+  return x.code == errc::invalid_argument
+           ? "the receiver may need an update. It says: " + reason_in(x)
+           : reason_in(x);
+}
+
 } // namespace
 
 courier::courier(scheduled_actor* server, const server_setup& env,
@@ -301,7 +307,7 @@ void courier::note_receipt(trip& x, outcome& result) {
   // After any progress, the next trip follows at once.
   if (place == 0 && x.receipts[0].kind == core::receipt::kind_t::not_yet)
     x.problem = result.code == errc::none ? held_by_backup_text
-                                          : reason_in(result);
+                                          : refusal_in(result);
   if (place == 0 && result.code == errc::outcome_unknown
       && now_ - x.begun >= x.patience / 2)
     trouble_of(x).patience
