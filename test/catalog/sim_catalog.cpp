@@ -946,6 +946,26 @@ TEST_CASE(
 }
 
 TEST_CASE_FIXTURE(with_group,
+                  "a restore replaces no group unless it runs all versions") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  move_to({3, 4, 5});
+  for (auto node : ids({1, 2, 3}))
+    update(node);
+  sim.run_for(5s);
+  call(1, create{"b", ids({1, 2, 3})}).value();
+  use(1, "b", add{}).value();
+  all.save(server_id{1}, path).value();
+  CHECK(*use(5, "a", add{}) == 2);
+  check_refused(all.restore(server_id{5}, path, {.replace = true}),
+                errc::invalid_argument, "does not run version 2");
+  CHECK(*use(5, "a", total{}) == 2);
+  all.restore(server_id{5}, path, {.only = "a", .replace = true}).value();
+  settle();
+  CHECK(*use(5, "a", total{}) == 1);
+}
+
+TEST_CASE_FIXTURE(with_group,
                   "a backup begins before its first group answers") {
   scratch_directory home;
   lead_catalog_at_node_5();

@@ -22,6 +22,9 @@ struct begin_restore {
   std::set<std::string> replaced{};
   /// The only group that is restored; empty if all are.
   std::string only{};
+  /// The versions of the state machine in all groups that are to replace others, also
+  /// those of later steps. A node refuses the step unless it runs them all.
+  std::set<uint64_t> versions{};
 };
 
 struct end_restore {

@@ -50,7 +50,7 @@ result_of<done> begin_in_steps(in_catalog::begin_restore all,
                                const restore_target& to) {
   result_of<done> ok = done{};
   while (ok && !all.names.empty()) {
-    in_catalog::begin_restore step{.only = all.only};
+    in_catalog::begin_restore step{.only = all.only, .versions = all.versions};
     while (!all.names.empty()
            && step.names.size() < in_catalog::max_names_in_step) {
       step.replaced.insert(all.replaced.extract(*all.names.begin()));
@@ -77,8 +77,10 @@ result_of<restore_report> restore_groups(const std::string& path,
     if (!cfg.only.empty() && x.name != cfg.only)
       continue;
     wanted.push_back(x);
-    if (cfg.replace && x.problem.empty())
-      all.replaced.insert(x.name);
+    if (!cfg.replace || !x.problem.empty() || x.name.empty())
+      continue;
+    all.replaced.insert(x.name);
+    all.versions.insert(x.state.version);
   }
   if (wanted.empty() && !cfg.only.empty())
     return failure{errc::invalid_argument,

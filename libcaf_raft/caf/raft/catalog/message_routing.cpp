@@ -114,6 +114,14 @@ task<result_of<done>> message_routing::prepare_restore() {
 }
 
 task<result_of<done>> message_routing::begin(begin_restore request) {
+  for (auto x : request.versions)
+    if (!catalog_.node.types.versions.has(x))
+      co_return failure{
+        errc::invalid_argument,
+        fmt::format("this program does not run version {} of the "
+                    "state machine, which a group in the file has; "
+                    "no group was replaced",
+                    x)};
   auto ok = co_await prepare_restore();
   if (!ok || !catalog_.state.has_senders)
     co_return ok;
