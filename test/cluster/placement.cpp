@@ -326,8 +326,22 @@ TEST_CASE_FIXTURE(
     set_health("3", node_health::down);
     node(3).is_retiring = true;
   }
+  SUBCASE("the node cannot store, and is retired") {
+    set_health("3", node_health::cannot_store);
+    node(3).is_retiring = true;
+  }
   begin();
   CHECK(next() == "123>124 lost_node;");
+}
+
+TEST_CASE_FIXTURE(
+  placed, "a requested move away from a retired node waits for its target") {
+  create("123");
+  state.apply(++last, in_catalog::move_group{
+                        "0", {server_id{1}, server_id{2}, server_id{5}}});
+  node(3).is_retiring = true;
+  set_health("35", node_health::down);
+  CHECK(next() == "");
 }
 
 TEST_CASE("a retirement waits for the zone of a new node if that can matter") {
@@ -346,9 +360,15 @@ TEST_CASE("a retirement waits for the zone of a new node if that can matter") {
     it.node(5).is_retiring = true;
     CHECK(it.next() == "134>123 retiring_node;");
   }
-  SUBCASE("the group lacks a copy") {
-    it.set_health("3", node_health::down);
-    CHECK(it.next() == "134>123 retiring_node;");
+  SUBCASE("the node is down") {
+    it.set_health("5", node_health::down);
+    CHECK(it.next() == "");
+  }
+  SUBCASE("a group that lacks a copy waits only for a node that is up") {
+    it.set_health("4", node_health::down);
+    CHECK(it.next() == "");
+    it.set_health("5", node_health::down);
+    CHECK(it.next() == "134>123 lost_node;");
   }
   SUBCASE("another node is as good") {
     it.node(2).profile.zone = "d";

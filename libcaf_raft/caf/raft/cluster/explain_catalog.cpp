@@ -103,10 +103,11 @@ std::vector<finding> explain_catalog(const in_catalog::overview& from) {
      "for good, run kvctl catalog recover NAME at a node that has a copy, or "
      "restore the group from a backup with --replace."},
     result);
-  explain_problems(from, problem_kind::no_place,
-                   {"group_without_place", level, "cannot move",
-                    "Add a node: kvctl catalog add ADDRESS"},
-                   result);
+  explain_problems(
+    from, problem_kind::no_place,
+    {"group_without_place", level, "cannot move",
+     "Unless it waits for a new node, add a node: kvctl catalog add ADDRESS"},
+    result);
   explain_problems(from, problem_kind::cannot_run,
                    {"member_cannot_run", level, "lacks a member",
                     "Correct that and restart the node, or retire it."},

@@ -102,7 +102,8 @@ private:
         ++up;
       else if (members > 0 && !x.is_retiring)
         ++missing;
-      if (x.profile.newest == 0 && !is_to_be_left(state_, id))
+      if (x.profile.newest == 0 && !is_to_be_left(state_, id)
+          && (!unregistered_ || is_up(state_, id)))
         unregistered_ = id;
     }
     result_.is_paused = missing > 0 && missing >= up;
@@ -187,8 +188,10 @@ private:
   void give_up_if_stuck(const record& x, const group_details& details,
                         const group_health& health) {
     auto present = present_nodes(x.members);
-    auto is_urgent = std::ranges::any_of(present, [this](server_id id) {
-      return is_to_be_left(state_, id) && !answers(state_, id);
+    auto is_urgent = std::ranges::any_of(present, [&](server_id id) {
+      return state_.node_at(id).contact.health == node_health::lost
+             || (is_to_be_left(state_, id) && !is_up(state_, id)
+                 && has_node(details.wanted, id));
     });
     auto is_patient = details.reason == move_reason::requested && !is_urgent;
     auto blocks = [&](server_id id) {
@@ -236,7 +239,7 @@ private:
     // All restored groups begin on one node.
     if (x.voters.size() == 1 && next.voters.size() > 1)
       lighten(next, x.voters.front());
-    if (reason == move_reason::retiring_node && awaits_zone(x, next))
+    if (awaits_zone(x, next))
       return true;
     if (has_no_place)
       note(*x.listed, problem_kind::no_place,
@@ -247,10 +250,12 @@ private:
     return plan(next, reason);
   }
 
-  /// A whole group can wait for a new node, which may keep its majority out of one zone.
+  /// A new node may keep the majority out of one zone. A group that lacks copies waits for
+  /// that node only while it is up.
   bool awaits_zone(const group& x, const group& next) {
-    if (!unregistered_ || x.health->copies < x.health->wanted
-        || crowding_of(next) <= crowding_of(x))
+    if (!unregistered_ || crowding_of(next) <= crowding_of(x)
+        || (x.health->copies < x.health->wanted
+            && !is_up(state_, unregistered_)))
       return false;
     note(
       *x.listed, problem_kind::no_place,
@@ -369,7 +374,7 @@ private:
   std::set<std::string> named_;
   /// The nodes that have just failed a group. They are the last choice for all others.
   std::set<server_id> doubted_;
-  /// A node that was added, and has not told its zone and versions yet.
+  /// A node that was added, and has not told its zone yet; if possible, one that is up.
   server_id unregistered_;
   std::vector<group> movable_;
   overview result_;
