@@ -175,3 +175,14 @@ TEST_CASE("inherited and new commands share the timers of a next version") {
   it.apply_entry(entry, machine::encode_command(reset{}));
   CHECK(it.table_of_timers()->size() == 3);
 }
+
+TEST_CASE("a program may have two drafts of a next version") {
+  struct with_reset : in_machine::next_version<first, list<reset>> {};
+  struct with_query
+    : in_machine::next_version<first, list<>, list<count_resets>> {};
+  with_reset one;
+  with_query other;
+  one.sum = 5;
+  REQUIRE(from_fields(to_fields(one), other));
+  CHECK(other.sum == 5);
+}

@@ -54,7 +54,8 @@ struct next_version : Previous {
   /// For a version without `fields` of its own, which must not fall back on those of
   /// its base: they would leave its new members out of snapshots.
   template <class Archive, class Machine>
-  requires detail::inherits_fields<Machine, Previous>
+  requires detail::inherits_fields<Machine, Previous> && std::derived_from<
+    Machine, next_version>
   friend void fields(Archive& ar, Machine& x) {
     static_assert(std::is_aggregate_v<Machine> //
                     && detail::count_members<Machine>() == 1,
