@@ -3,6 +3,7 @@
 
 #include "fixtures/sim_fixture.hpp"
 
+#include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/data/operation.hpp"
 #include "caf/raft/explain.hpp"
 
@@ -427,6 +428,23 @@ TEST_CASE_FIXTURE(programs, "the first command of a new group waits for its "
     sim.start_all();
     CHECK(write(first, undo{}) == "0");
   }
+}
+
+TEST_CASE_FIXTURE(programs, "a member says so if a new group cannot begin") {
+  run<old_program>(all);
+  run<program_without_v1>({first, second});
+  for (auto leader : {first, third}) {
+    lead(leader);
+    for (auto id : {first, second}) {
+      CHECK(finding_at(id, "cannot_follow"));
+      feed_request backup{.from = {}, .snapshot = snapshot_request{}};
+      CHECK(ask(id, request_kind::feed, to_fields(backup)) == "rejected");
+    }
+    CHECK(status_at(sim, third).waiting_for == "");
+  }
+  run<program_without_v1>({third});
+  CHECK(write(first, add{5}) == "10");
+  CHECK(!finding_at(first, "cannot_follow"));
 }
 
 TEST_CASE_FIXTURE(programs,

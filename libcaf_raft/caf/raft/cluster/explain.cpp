@@ -2,6 +2,7 @@
 
 #include "caf/raft/cluster/clock_offset.hpp"
 #include "caf/raft/core/lag_watch.hpp"
+#include "caf/raft/core/ledger/versions.hpp"
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/quorum.hpp"
 #include "caf/raft/data/renewal.hpp"
@@ -209,6 +210,10 @@ void outside(const status& x, findings& to) {
            "This member stores the log, but does not apply it: {}.",
            x.machine_version.problem)
       .advise("Until then, send requests to another member.");
+  else if (x.waiting_for == core::cannot_begin_text)
+    to.add("cannot_follow", error, "This member cannot serve: {}.",
+           x.waiting_for)
+      .advise("Give all members the same program.");
   else if (x.waiting_for == core::far_behind_text && !x.symptoms.is_loading)
     to.add("starting", info, "This member cannot serve yet: {}.", x.waiting_for)
       .advise("If that lasts, its disk or the network to it is too slow for "

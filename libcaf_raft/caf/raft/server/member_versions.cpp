@@ -18,6 +18,14 @@ void member_versions::changed(version_changed& msg) {
   missing_version_ = msg.missing;
 }
 
+bool member_versions::cannot_begin(const configuration_ptr& members) const {
+  auto oldest = env_.versions.oldest;
+  return members && applied_term_ == roles_.term() && running() < oldest
+         && !core::unable_to_run(oldest, *members, announced_,
+                                 core::unheard::able)
+               .empty();
+}
+
 machine_version_status
 member_versions::describe(const configuration_ptr& members) const {
   auto result = version_;

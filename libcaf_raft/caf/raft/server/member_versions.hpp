@@ -53,6 +53,10 @@ public:
     return version_.is_halted;
   }
 
+  /// Whether this program lacks the running version, and another member keeps the group from
+  /// beginning with a later one. No entry shows that as long as the group has no command.
+  bool cannot_begin(const configuration_ptr& members) const;
+
   machine_version_status describe(const configuration_ptr& members) const;
 
   // -- other members ----------------------------------------------------------

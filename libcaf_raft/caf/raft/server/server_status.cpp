@@ -93,6 +93,8 @@ void server_state::on(const role_report& msg) {
     value.waiting_for = "the snapshot is being loaded";
   if (!versions_.problem().empty())
     value.waiting_for = versions_.problem();
+  else if (versions_.cannot_begin(newest_))
+    value.waiting_for = core::cannot_begin_text;
   // A crash may forget terms that are not durable yet, but the reported term
   // must never decrease.
   if (value.term != stored_term_) {

@@ -1,5 +1,6 @@
 #include "caf/raft/server/snapshot_export.hpp"
 
+#include "caf/raft/core/ledger/versions.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
@@ -78,6 +79,8 @@ private:
     snapshot_part result;
     if (*at_least && !version.problem.empty())
       co_return failure{errc::rejected, version.problem};
+    if (*at_least && state->waiting_for == core::cannot_begin_text)
+      co_return failure{errc::rejected, state->waiting_for};
     if (*at_least)
       result.at_least = std::max(*at_least, version.since);
     snapshot_head_ptr x;

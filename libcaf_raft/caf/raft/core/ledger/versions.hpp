@@ -19,6 +19,11 @@ namespace caf::raft::core {
 /// The versions that connected members have announced, this one included.
 using announced_versions = std::map<member_identity, in_machine::versions>;
 
+/// The text in `status::waiting_for` of a member whose group cannot begin with its version.
+inline constexpr const char* cannot_begin_text
+  = "its program lacks the first version of the state machine, and other "
+    "members lack the version with which it would begin";
+
 /// Returns false for a switch that is repeated or stale.
 bool takes_effect(const op::switch_version& x, uint64_t running);
 
