@@ -447,6 +447,18 @@ TEST_CASE_FIXTURE(programs, "a member says so if a new group cannot begin") {
   CHECK(!finding_at(first, "cannot_follow"));
 }
 
+TEST_CASE_FIXTURE(programs, "a member says so if its leader would begin with "
+                            "a version that it lacks") {
+  run<old_program>(all);
+  sim.crash(second, crash_kind::process);
+  run<new_program>({first});
+  lead(first);
+  run<program_without_v1>({third});
+  lead(first);
+  CHECK(finding_at(third, "cannot_follow"));
+  CHECK(!finding_at(first, "cannot_follow"));
+}
+
 TEST_CASE_FIXTURE(programs,
                   "a group with commands is not taken for a new one") {
   run<old_program>(all);

@@ -20,8 +20,13 @@ void member_versions::changed(version_changed& msg) {
 
 bool member_versions::cannot_begin(const configuration_ptr& members) const {
   auto oldest = env_.versions.oldest;
-  return members && applied_term_ == roles_.term() && running() < oldest
-         && !core::unable_to_run(oldest, *members, announced_,
+  if (!members || applied_term_ != roles_.term() || running() >= oldest)
+    return false;
+  auto leads_with_older = [&](auto& x) {
+    return x.first.id == roles_.leader().id() && x.second.oldest < oldest;
+  };
+  return std::ranges::any_of(announced_, leads_with_older)
+         || !core::unable_to_run(oldest, *members, announced_,
                                  core::unheard::able)
                .empty();
 }

@@ -21,8 +21,8 @@ using announced_versions = std::map<member_identity, in_machine::versions>;
 
 /// The text in `status::waiting_for` of a member whose group cannot begin with its version.
 inline constexpr const char* cannot_begin_text
-  = "its program lacks the first version of the state machine, and other "
-    "members lack the version with which it would begin";
+  = "its program lacks the first version of the state machine, and the "
+    "programs of other members keep the group from beginning with its version";
 
 /// Returns false for a switch that is repeated or stale.
 bool takes_effect(const op::switch_version& x, uint64_t running);
