@@ -1,6 +1,7 @@
 #include "kvnode/service/server_facts.hpp"
 
 #include "kvnode/service/passwords.hpp"
+#include "kvnode/store/comparison_rule.hpp"
 #include "kvnode/store/comparison_table.hpp"
 #include "kvnode/store/kv_content.hpp"
 #include "kvnode/store/user_table.hpp"
@@ -52,6 +53,12 @@ bool server_facts::use_session(const token_entry* token) const {
 
 bool server_facts::has_diverged() const {
   return comparisons != nullptr && comparisons->is_wrong();
+}
+
+bool server_facts::are_states_split() const {
+  return comparisons != nullptr
+         && conclusion_of(comparisons->news().verdict)
+              == comparison_result::split;
 }
 
 std::string_view server_facts::corruption() const {

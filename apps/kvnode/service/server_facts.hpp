@@ -136,6 +136,9 @@ struct server_facts final : user_source {
   /// Whether the state of this member differs from that of the majority.
   bool has_diverged() const;
 
+  /// Whether the states of the members differ, and nobody knows which is right.
+  bool are_states_split() const;
+
   /// Returns why this member needs all data anew; empty if it does not.
   std::string_view corruption() const;
 

@@ -268,11 +268,6 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
                      });
   if (!client.refusal && lacks_leader)
     client.refusal = error_of(raft::errc::no_leader);
-  auto needs_store = x.shape != early && x.shape != early_answers
-                     && x.shape != of_cluster;
-  if (!client.refusal && needs_store && start.facts.has_diverged())
-    client.refusal = rpc_error{grpc_code::unavailable,
-                               std::string{diverged_text}};
   if (client.refusal && client.refusal->code == grpc_code::permission_denied
       && x.json_path == "kv/range")
     return served_by<deny_range>(std::move(start));
@@ -281,6 +276,8 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
     return refuse_watches(std::move(start), *client.refusal);
   if (client.refusal)
     return refuse_call(std::move(start), *client.refusal);
+  start.needs_store = x.shape != early && x.shape != early_answers
+                      && x.shape != of_cluster;
   if (start.token) {
     start.role = start.token->role;
     start.prefix = start.token->prefix;
@@ -289,7 +286,7 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
   }
   if (x.shape == of_users && !start.facts.changes->present().takes_senders)
     return hold_call(std::move(start), awaited_state::version_3, x.open);
-  if (needs_store && !start.facts.changes->present().has_history)
+  if (start.needs_store && !start.facts.changes->present().has_history)
     return hold_call(std::move(start), awaited_state::version_2, x.open);
   return x.open(std::move(start));
 }

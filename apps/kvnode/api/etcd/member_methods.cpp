@@ -62,7 +62,7 @@ std::vector<pb::AlarmMember::AlarmType> alarms_of(const server_facts& facts) {
   std::vector<pb::AlarmMember::AlarmType> result;
   if (facts.capacity && facts.capacity->report().is_full())
     result.push_back(pb::AlarmMember::NOSPACE);
-  if (!facts.corruption().empty())
+  if (!facts.corruption().empty() || facts.are_states_split())
     result.push_back(pb::AlarmMember::CORRUPT);
   return result;
 }

@@ -27,12 +27,21 @@ void rpc::on_message(std::string_view bytes) {
   // The client may have opened the call long ago.
   if (is_withdrawn(start_.token.get(), start_.facts.tokens.get()))
     return fail(invalid_token());
+  if (fail_if_diverged())
+    return;
   if (start_.is_stream && (start_.needs_leader || start_.token))
     keep_alarm();
   if (start_.is_json)
     take_objects(bytes);
   else
     on_request(bytes);
+}
+
+bool rpc::fail_if_diverged() {
+  if (!start_.needs_store || !start_.facts.has_diverged())
+    return false;
+  fail({grpc_code::unavailable, std::string{diverged_text}});
+  return true;
 }
 
 void rpc::take_objects(std::string_view body) {
@@ -69,6 +78,8 @@ void rpc::after(raft::timespan pause, std::function<void()> then) {
 }
 
 void rpc::on_alarm() {
+  if (fail_if_diverged())
+    return;
   if (after_pause_)
     return std::exchange(after_pause_, nullptr)();
   if (start_.token && start_.token->user != 0) {

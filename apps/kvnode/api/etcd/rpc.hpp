@@ -62,12 +62,14 @@ struct rpc_start {
   /// The path of the method, for the audit log.
   std::string_view method{};
   client_library library = client_library::other;
+  /// The answers depend on this member's state.
+  bool needs_store = false;
 };
 
 /// The base of all methods. It gives `on_request` each message, or each object of
 /// a JSON body. It ends a stream, or a call with ticks, when the member stops, has
-/// no leader although the client has asked for one, or the token is withdrawn. It
-/// uses the channel's alarm.
+/// no leader although the client has asked for one, or the token is withdrawn. It ends a
+/// call that needs the store when the member has diverged. It uses the channel's alarm.
 class rpc : public call {
 public:
   explicit rpc(rpc_start start);
@@ -153,6 +155,7 @@ private:
   using receiver = std::function<void(const store_result&)>;
 
   store_rights rights() const;
+  bool fail_if_diverged();
   void take_objects(std::string_view body);
   void keep_alarm();
   void send(admitted_request request, receiver then);

@@ -119,7 +119,7 @@ public:
 
   /// A member that is cut off would seem to have no news, so it ends the stream.
   void on_alarm() override {
-    if (!permit_.holds())
+    if (!may_go_on())
       return on_stop();
     if (!std::exchange(is_quiet_, true) || !has_room())
       return channel_.set_alarm(progress_period);
@@ -147,6 +147,10 @@ public:
   }
 
 private:
+  bool may_go_on() {
+    return permit_.holds() && !permit_.facts->has_diverged();
+  }
+
   void after_barrier(std::function<void(const raft::outcome&)> then) {
     channel_.ask(raft::request_kind::barrier, {}, {}, std::move(then));
   }
@@ -198,7 +202,7 @@ private:
   }
 
   void on_events(event_batch events) override {
-    if (!permit_.holds())
+    if (!may_go_on())
       return on_stop();
     is_quiet_ = false;
     constexpr size_t for_frames = 128;

@@ -370,6 +370,18 @@ TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
     running->on_alarm();
     CHECK(channel->end == grpc_code::unauthenticated);
   }
+  SUBCASE("the member has diverged") {
+    auto table = std::make_shared<comparison_table>();
+    table->set_in_doubt(true);
+    facts->comparisons = table;
+    SUBCASE("and the client asks") {
+      deliver(pb::LeaseRequest{});
+    }
+    SUBCASE("and the client waits") {
+      running->on_alarm();
+    }
+    CHECK(channel->end_text == diverged_text);
+  }
   SUBCASE("the member stops") {
     running->on_stop();
     CHECK(channel->end_text == "etcdserver: server stopped");

@@ -94,11 +94,18 @@ TEST_CASE_FIXTURE(probe_fixture,
   store_fixture own;
   auto& table = own.shared->comparisons();
   facts->comparisons = {own.shared, &table};
-  own.ask(compare_states{});
-  while (table.progress().is_hashing)
-    own.ask(hash_piece{});
-  own.ask(comparison_verdict{own.last, {}, table.progress().own_hash + 1});
-  CHECK(get("/readyz/data_corruption").starts_with("503 [-]data_corruption"));
+  SUBCASE("from the majority") {
+    own.ask(compare_states{});
+    while (table.progress().is_hashing)
+      own.ask(hash_piece{});
+    own.ask(comparison_verdict{own.last, {}, table.progress().own_hash + 1});
+    CHECK(get("/readyz/data_corruption").starts_with("503 [-]data_corruption"));
+  }
+  SUBCASE("or perhaps the other one has, so both go on serving") {
+    table.publish({.verdict = {raft::index_t{7},
+                               {{raft::server_id{1}, 5}, {facts->member, 6}}}});
+    CHECK(get("/readyz/data_corruption") == "200 ok\n");
+  }
   open("/etcdserverpb.Maintenance/Alarm");
   deliver(pb::AlarmRequest{});
   pb::AlarmResponse response;

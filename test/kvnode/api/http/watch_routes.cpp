@@ -122,6 +122,21 @@ TEST_CASE_FIXTURE(events_fixture, "a quiet stream shows progress or ends") {
   CHECK(stream->channel.end);
 }
 
+TEST_CASE_FIXTURE(events_fixture, "a stream ends if the member has diverged") {
+  facts->comparisons = {store.content, &store.content->comparisons()};
+  get("key=a");
+  heard();
+  store.content->comparisons().set_in_doubt(true);
+  SUBCASE("at the next change") {
+    put("a");
+  }
+  SUBCASE("without one") {
+    stream->served->on_alarm();
+  }
+  CHECK(heard() == "");
+  CHECK(stream->channel.end);
+}
+
 TEST_CASE_FIXTURE(events_fixture, "a stream ends at a compaction") {
   get("key=a");
   heard();
