@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -180,6 +181,47 @@ TEST_CASE("a member that had diverged serves only after a new comparison") {
   CHECK(x.sim.run_until(serves, 20s) == !stays_wrong);
   CHECK(x.has_stray_record(waiting) == stays_wrong);
   CHECK(x.rebuilt == std::vector{ids[0]});
+}
+
+TEST_CASE("a verdict from before a replay does not stop members that agree") {
+  comparing_cluster x{three_members, 0s};
+  x.request_at(x.sim.leader());
+  auto table_of = [&](server_id id) -> comparison_table& {
+    return x.cluster.process(id)->content->comparisons();
+  };
+  auto all = [&](auto holds) {
+    return std::ranges::all_of(x.sim.ids(),
+                               [&](auto id) { return holds(table_of(id)); });
+  };
+  REQUIRE(x.sim.run_until(
+    [&] { return all([](auto& y) { return y.progress().own_hash != 0; }); },
+    5s));
+  for (auto id : x.sim.ids()) {
+    auto seen = table_of(id).progress();
+    table_of(id).add(comparison_verdict{seen.entry, {}, seen.own_hash + 1});
+  }
+  REQUIRE(all([](auto& y) { return y.is_wrong(); }));
+  x.sim.run_for(5s);
+  CHECK(all([](auto& y) { return !y.is_wrong(); }));
+  CHECK(x.rebuilt.empty());
+}
+
+TEST_CASE("states that differ are compared soon after a member has left") {
+  comparing_cluster x{three_members, 0s};
+  auto leader = x.sim.leader();
+  auto wrong = follower_of(x.sim);
+  server_id away{6 - wrong.value - leader.value};
+  x.sim.crash(away, crash_kind::process);
+  x.diverge(wrong);
+  x.request_at(leader);
+  // The next comparison is minutes away then.
+  x.sim.run_for(300s);
+  auto before = x.news_at(leader).verdict.entry;
+  x.sim.change(leader, only_group,
+               {.kind = raft::change_kind::remove, .members = {{away, ""}}},
+               false, 5s, [](auto& y) { CHECK(y.code == raft::errc::none); });
+  x.sim.run_for(10s);
+  CHECK(x.news_at(leader).verdict.entry > before);
 }
 
 TEST_CASE("a member in doubt does not keep the leadership") {

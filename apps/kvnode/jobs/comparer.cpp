@@ -58,7 +58,8 @@ public:
     if (seen_.is_hashing)
       send(raft::request_kind::local_query, hash_piece{});
     else if (seen_.is_open() || seen_.is_wrong || is_due()
-             || seen_.loads != known_loads_ || is_in_doubt())
+             || seen_.loads != known_loads_ || is_in_doubt()
+             || schedule_.do_states_differ())
       ask_status();
     else
       pause(comparer_pause);
@@ -176,7 +177,10 @@ private:
     if (!x.leader || !x.waiting_for.empty()
         || x.applied_index < log_end_at_start_)
       return false;
-    return schedule_.asks(store_facts())
+    auto facts = store_facts();
+    facts.is_secretly_wrong = seen_.is_wrong
+                              && !diverged_in(seen_.verdict).contains(x.id);
+    return schedule_.asks(facts)
            && send(raft::request_kind::command, compare_states{});
   }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace kvnode {
 
@@ -52,9 +53,12 @@ void comparison_schedule::note_verdict(const comparison_verdict& x,
 }
 
 void comparison_schedule::note_members(const raft::configuration& x) {
-  std::erase_if(disputants_, [&](auto id) {
-    return std::ranges::count(x.members, id, &raft::member::id) == 0;
-  });
+  std::set<raft::server_id> ids;
+  for (auto& member : x.members)
+    ids.insert(member.id);
+  std::erase_if(disputants_, [&](auto id) { return !ids.contains(id); });
+  if (std::exchange(members_, ids) != ids)
+    repetitions_ = 0;
 }
 
 bool comparison_schedule::is_due(const facts& x) const {
@@ -76,7 +80,8 @@ bool comparison_schedule::asks(const facts& x) {
   // A leader that has restarted since does not know of the split.
   auto knows_of_split = !disputants_.empty() && is_due(x);
   if (x.now < next_request_
-      || !(x.is_in_doubt || may_have_missed_verdict || knows_of_split))
+      || !(x.is_in_doubt || x.is_secretly_wrong || may_have_missed_verdict
+           || knows_of_split))
     return false;
   next_request_ = x.now + request_pause_;
   request_pause_ = std::min(2 * request_pause_, longest_request_pause);

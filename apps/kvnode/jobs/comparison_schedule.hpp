@@ -23,6 +23,9 @@ public:
     bool is_in_doubt = false;
     /// How often its state was replaced by that of a snapshot.
     uint64_t loads = 0;
+    /// The member takes itself for wrong, but the verdict does not name it. That can
+    /// follow from a replay of the log.
+    bool is_secretly_wrong = false;
   };
 
   /// @param interval The time between two comparisons; zero: only on request.
@@ -39,7 +42,8 @@ public:
 
   void note_verdict(const comparison_verdict& x, uint64_t loads);
 
-  /// Nobody waits for a member that has left.
+  /// Nobody waits for a member that has left. Other members may give another verdict,
+  /// so the pauses begin anew.
   void note_members(const raft::configuration& x);
 
   /// Returns whether a leader begins a comparison: after the interval, and after
@@ -50,9 +54,9 @@ public:
   /// something that the leader may not. Each yes doubles the pause before the next.
   bool asks(const facts& x);
 
-private:
   bool do_states_differ() const;
 
+private:
   raft::timespan interval_;
   raft::time_point begun_;
   comparison_verdict verdict_;
@@ -61,6 +65,7 @@ private:
   int repetitions_ = 0;
   /// The members of a split, until one comparison has had all of them.
   std::set<raft::server_id> disputants_;
+  std::set<raft::server_id> members_;
   raft::time_point next_request_{};
   raft::timespan request_pause_;
 };

@@ -58,8 +58,8 @@ struct comparison_progress {
 /// replicated state: snapshots lack it, and no answer to a command depends on it.
 ///
 /// A member takes itself for wrong only by a hash that it has computed from its present
-/// state. So a verdict that is replayed, or one about a state that a snapshot has
-/// replaced, does not harm it.
+/// state. So a verdict about a state that a snapshot has replaced does not harm it, and a
+/// replayed one only if the replay gives another state than before.
 class comparison_table {
 public:
   /// The size of the pieces that are hashed, in bytes. It is part of the hash's
