@@ -62,6 +62,17 @@ TEST_CASE_FIXTURE(timer_fixture, "a timer is taken once, and not early") {
   CHECK(order().empty());
 }
 
+TEST_CASE_FIXTURE(timer_fixture, "cleared timers are gone, with their keys") {
+  auto timed = table.at(second(1), to_bytes("a"));
+  table.when_gone(alice, to_bytes("b"));
+  CHECK(order() == "a");
+  table.clear();
+  table.at(second(1), to_bytes("c"));
+  end(alice);
+  CHECK_FALSE(table.take(timed, second(1), is_open));
+  CHECK(order() == "c");
+}
+
 TEST_CASE_FIXTURE(timer_fixture, "a cancelled timer is gone, with its key") {
   auto timed = table.at(second(1), to_bytes("a"));
   auto watching = table.when_gone(alice, to_bytes("b"));

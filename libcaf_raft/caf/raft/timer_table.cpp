@@ -23,6 +23,11 @@ bool timer_table::cancel(timer_key key) {
   return true;
 }
 
+void timer_table::clear() {
+  timers_.clear();
+  loaded();
+}
+
 void timer_table::set(timer_key key, timer x) {
   cancel(key);
   last_ = std::max(last_, key);

@@ -44,8 +44,14 @@ public:
   /// @returns False if it has come, or if there is no such timer.
   bool cancel(timer_key key);
 
+  /// Cancels all timers. Their keys are not given out again, which they would be after
+  /// the assignment of an empty table.
+  void clear();
+
   /// Sets a timer with a key of the caller's choice: for a machine that derives
   /// the table from its own records. A key must never stand for another command.
+  /// Such a machine must not call `at` or `when_gone`, whose keys also depend on
+  /// timers that have ended.
   void set(timer_key key, timer x);
 
   size_t size() const {

@@ -192,7 +192,7 @@ void sample_store::load_cells(bytes_view from) {
       && from.size() != encode(cells).second)
     throw std::runtime_error{"the first release cannot load this snapshot"};
   cells_.clear();
-  timers_ = {};
+  timers_.clear();
   for (auto& x : cells)
     store(x.key, {x.value, x.version});
 }
