@@ -1,5 +1,6 @@
 #include "caf/raft/task.hpp"
 
+#include "core/death.hpp"
 #include "fixtures/net_fakes.hpp"
 
 #include <doctest/doctest.h>
@@ -52,6 +53,11 @@ struct task_fixture : net::virtual_process {
     self->quit();
     co_await in_turn(1);
     sum = 1;
+  }
+
+  task<> await_in_condition() {
+    if (co_await twice(1, 1s))
+      sum = 1;
   }
 
   task<> catch_failure() {
@@ -120,6 +126,17 @@ TEST_CASE_FIXTURE(task_fixture, "a task that ends its actor stops where it "
   run_for(1s);
   CHECK(trace == "inner inner outer end ");
   CHECK(sum == 0);
+}
+
+TEST_CASE_FIXTURE(task_fixture, "a task with co_await in a condition works, or "
+                                "is stopped at its beginning") {
+  auto begin = [this] { start([this] { await_in_condition(); }); };
+  // Whether it works depends on the compiler.
+  if (core::test::dies(begin))
+    return;
+  begin();
+  run_for(1s);
+  CHECK(sum == 1);
 }
 
 TEST_CASE_FIXTURE(task_fixture, "an exception reaches the task that waits") {

@@ -8,6 +8,8 @@
 
 #include <caf/scoped_actor.hpp>
 
+#include <cstdlib>
+
 namespace caf::raft::detail {
 
 task_progress::~task_progress() {
@@ -40,6 +42,15 @@ void task_promise_base::finish(std::coroutine_handle<> frame) noexcept {
   progress->is_done = true;
   frame.destroy();
   progress->waiter.resume();
+}
+
+void task_promise_base::check_place(
+  const task_promise_base* expected) const noexcept {
+  if (expected == this)
+    return;
+  write_last_words("caf_raft: g++ 12 has miscompiled a task that has co_await "
+                   "in a condition. Put that result into a variable first.");
+  std::abort();
 }
 
 void response_source::await(scheduled_actor* self, behavior handlers) {

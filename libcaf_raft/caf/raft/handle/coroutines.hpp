@@ -89,6 +89,18 @@ scheduled_actor* actor_among(Ts&... xs) {
 /// The part of a task's promise that does not depend on its result.
 class task_promise_base {
 public:
+  /// Does not suspend. It only stops the process, with advice, if g++ 12 has laid out the
+  /// coroutine wrongly.
+  struct beginning : std::suspend_always {
+    template <class Promise>
+    bool await_suspend(std::coroutine_handle<Promise> frame) const noexcept {
+      own->check_place(&frame.promise());
+      return false;
+    }
+
+    const task_promise_base* own;
+  };
+
   struct end : std::suspend_always {
     template <class Promise>
     void await_suspend(std::coroutine_handle<Promise> frame) noexcept {
@@ -101,8 +113,8 @@ public:
 
   ~task_promise_base();
 
-  std::suspend_never initial_suspend() const noexcept {
-    return {};
+  beginning initial_suspend() const noexcept {
+    return {{}, this};
   }
 
   end final_suspend() const noexcept {
@@ -120,6 +132,9 @@ public:
 
 protected:
   std::shared_ptr<task_progress> progress_;
+
+private:
+  void check_place(const task_promise_base* expected) const noexcept;
 };
 
 template <class T>
