@@ -376,6 +376,27 @@ TEST_CASE("a handle follows its group, and says when that is removed") {
   }
 }
 
+TEST_CASE("a catalog outlives an answer that its client does not handle") {
+  for (auto by : {door::node, door::client}) {
+    sharded_cluster it{{}, 3};
+    auto has_ended = std::make_shared<bool>(false);
+    caf::actor careless;
+    auto send_only = [&](auto* self, const catalog_handle& catalog) {
+      catalog->attach_functor([has_ended] { *has_ended = true; });
+      careless = self->system().spawn([catalog](caf::event_based_actor* x) {
+        caf::send_as(caf::actor_cast<caf::actor>(x), catalog, create{"a"});
+        return caf::behavior{[catalog](const std::string&) {}};
+      });
+      return in_actor::sleep_for(self, 5s);
+    };
+    it.all.spawn<tally>(server_id{1}, send_only, by);
+    it.sim.run_for(3s);
+    CHECK(it.call(2, in_catalog::list{})->size() == 1);
+    CHECK(!*has_ended);
+    careless = nullptr;
+  }
+}
+
 TEST_CASE_FIXTURE(sharded_cluster, "idle handles cause no messages") {
   constexpr auto count = 30;
   for (auto i = 0; i < count; ++i)

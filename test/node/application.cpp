@@ -388,6 +388,47 @@ TEST_CASE("an actor that takes a typed handle runs in the simulation") {
   sim.crash(server_id{1}, testing::crash_kind::process);
 }
 
+TEST_CASE("a client that ends badly leaves no other client waiting") {
+  group_of<counter> handle;
+  testing::cluster_settings cfg;
+  cfg.use<counter>();
+  cfg.application = [&](server_id member, group_id, const group_actor& group) {
+    if (member == server_id{1})
+      handle = typed_group<counter>(group);
+    return nullptr;
+  };
+  testing::sim_cluster sim{cfg};
+  sim.start_all();
+  sim.run_for(3s);
+  auto& sys = handle.home_system();
+  std::optional<errc> outcome;
+  auto ask_once = [&](caf::event_based_actor* self) {
+    self->request(handle, caf::infinite, add{1})
+      .then([&](int64_t) { outcome = errc::none; },
+            [&](const caf::error& x) { outcome = failure_of(x).code; });
+  };
+  auto expected = errc::none;
+  SUBCASE("it has no handler for the answer to its send") {
+    auto careless = sys.spawn([&](caf::event_based_actor* self) {
+      caf::send_as(caf::actor_cast<caf::actor>(self), handle, add{1});
+      return caf::behavior{[](const std::string&) {}};
+    });
+    sim.run_for(1s);
+    sys.spawn(ask_once);
+  }
+  SUBCASE("it ends the handle, as by a link") {
+    sim.pause(server_id{2});
+    sim.pause(server_id{3});
+    sys.spawn(ask_once);
+    sim.run_for(1ms);
+    caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
+    expected = errc::outcome_unknown;
+  }
+  sim.run_for(1s);
+  CHECK(outcome == expected);
+  handle = nullptr;
+}
+
 TEST_CASE("a function can be spawned where the group leads") {
   int64_t sum = 0;
   auto work = [&sum](caf::event_based_actor* self,

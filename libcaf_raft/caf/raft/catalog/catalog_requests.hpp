@@ -2,6 +2,7 @@
 
 #include "caf/raft/catalog/catalog_messages.hpp"
 #include "caf/raft/core/messages.hpp"
+#include "caf/raft/handle/group_front.hpp"
 #include "caf/raft/task.hpp"
 
 namespace caf::raft::in_catalog {
@@ -62,7 +63,7 @@ public:
     : self(owner),
       own(std::move(group)),
       members_(members) {
-    // nop
+    detail::ignore_returned_errors(self);
   }
 
   void on(const create& x);

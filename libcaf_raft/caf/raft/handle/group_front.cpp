@@ -34,7 +34,15 @@ public:
       member_(std::move(member)),
       session_options_(options),
       requests_(requests) {
-    // nop
+    ignore_returned_errors(self);
+  }
+
+  front_state(const front_state&) = delete;
+  front_state& operator=(const front_state&) = delete;
+
+  /// Requests are left if an exit message has ended the actor. CAF 0.17 would let them wait.
+  ~front_state() {
+    refuse_all({errc::outcome_unknown, "the group's handle has ended"});
   }
 
   /// Takes a command or a query of the state machine.
@@ -177,12 +185,10 @@ public:
       return;
     if (sessions_)
       sessions_->stop();
-    for (auto& x : leaving_)
+    for (auto& x : std::exchange(leaving_, {}))
       x.deliver(unit);
-    auto reason = make_group_error(
-      errc::rejected, "the group has ended on this node; nothing was done");
-    for (auto& [id, x] : open_)
-      x.promise.deliver(reason);
+    refuse_all(
+      {errc::rejected, "the group has ended on this node; nothing was done"});
     self_->quit();
   }
 
@@ -293,6 +299,14 @@ private:
     ask(submit{.kind = kind, .payload = std::move(*payload), .mode = mode},
         answer_of{type->decode, with_stamp});
     return true;
+  }
+
+  void refuse_all(const failure& why) {
+    auto reason = make_group_error(why.code, why.text);
+    for (auto& x : std::exchange(leaving_, {}))
+      x.deliver(reason);
+    for (auto& [id, x] : std::exchange(open_, {}))
+      x.promise.deliver(reason);
   }
 
   /// Returns the id for a request whose reply answers the present client.
@@ -435,6 +449,10 @@ private:
 };
 
 } // namespace
+
+void ignore_returned_errors(scheduled_actor* self) {
+  self->set_error_handler([](scheduled_actor*, caf::error&) {});
+}
 
 std::unique_ptr<group_front>
 group_front::make(scheduled_actor* self, group_actor member,

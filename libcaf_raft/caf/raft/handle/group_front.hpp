@@ -30,6 +30,10 @@ struct machine_requests {
   bool (*can_decode_command)(bytes_view);
 };
 
+/// For an actor that answers applications. If one of these has no handler for the answer to
+/// its `send`, CAF returns an error, which would end that actor for all its clients.
+void ignore_returned_errors(scheduled_actor* self);
+
 /// Translates between the types of a state machine and the messages of the
 /// group's member.
 class group_front {
