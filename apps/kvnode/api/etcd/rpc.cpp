@@ -29,7 +29,8 @@ void rpc::on_message(std::string_view bytes) {
     return fail(invalid_token());
   if (fail_if_diverged())
     return;
-  if (start_.is_stream && (start_.needs_leader || start_.token))
+  if (start_.is_stream
+      && (start_.needs_leader || start_.token || start_.needs_store))
     keep_alarm();
   if (start_.is_json)
     take_objects(bytes);

@@ -26,7 +26,8 @@ struct lock_fixture : testing::waiting_fixture {
     x.served = open({.channel = x.channel,
                      .facts = facts,
                      .is_stream = open == open_observe,
-                     .prefix = std::move(prefix)});
+                     .prefix = std::move(prefix),
+                     .needs_store = true});
     x.served->on_message(request.SerializeAsString());
     return x;
   }
@@ -175,6 +176,20 @@ TEST_CASE_FIXTURE(lock_fixture, "a lock needs a lease and rights") {
   CHECK(unknown.channel.end_text == "etcdserver: requested lease not found");
   CHECK(start(open_lock, name(10), "n/a").channel.end
         == grpc_code::permission_denied);
+}
+
+TEST_CASE_FIXTURE(lock_fixture,
+                  "calls that wait end when their member has diverged") {
+  facts.comparisons = {store.content, &store.content->comparisons()};
+  ask(open_campaign, name(10));
+  auto all = {&ask(open_observe, name()), &ask(open_campaign, name(11)),
+              &ask(open_lock, name(12))};
+  store.content->comparisons().set_in_doubt(true);
+  for (auto* x : all) {
+    REQUIRE(x->channel.alarm);
+    x->served->on_alarm();
+    CHECK(x->channel.end_text == diverged_text);
+  }
 }
 
 TEST_CASE_FIXTURE(lock_fixture, "observers see each leader and each value") {
