@@ -543,6 +543,23 @@ TEST_CASE_FIXTURE(cluster, "the catalog refuses what cannot work") {
   CHECK(count(1, "b", 1) == 1);
 }
 
+TEST_CASE_FIXTURE(cluster, "a catalog serves while an actor occupies the "
+                           "scheduler, and after an exit message") {
+  start({1, 2, 3});
+  until_done(at[1], in_catalog::create{"a"});
+  caf::anon_send_exit(at[1], caf::exit_reason::user_shutdown);
+  std::promise<bool> served;
+  auto result = served.get_future();
+  sys.spawn([&] {
+    auto id = until_done(at[1], in_catalog::create{"b"}).id;
+    auto has_counted = count(1, "b", 1) == 1;
+    until_done(at[1], in_catalog::remove{"b"});
+    served.set_value(has_counted && is_dropped(1, id));
+  });
+  REQUIRE(result.wait_for(120s) == std::future_status::ready);
+  CHECK(result.get());
+}
+
 TEST_CASE_FIXTURE(cluster, "a catalog does not start beside a group that has "
                            "an id from its range") {
   start_node(1);

@@ -27,6 +27,8 @@ struct feed_settings {
     state_message{};
   /// Sends `feed_ended`. Otherwise a failure is written to stderr.
   bool tells_end = true;
+  /// Where the feed runs, and with it `state_message`.
+  placement place = placement::scheduled;
 };
 
 void start_feed(const receiver_of<submit>& group,

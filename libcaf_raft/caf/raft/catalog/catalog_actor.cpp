@@ -61,8 +61,11 @@ public:
                                    : caf::message{};
     };
     auto query = typed_machine<table>::encode_query(whole_table{});
+    // An actor of the application may occupy the scheduler, even while it waits for us.
     detail::start_feed(own, self->ctrl(),
-                       {.state_query = query, .state_message = decode});
+                       {.state_query = query,
+                        .state_message = decode,
+                        .place = io_thread_if_any(self->system())});
     post_self(self, wake{});
   }
 

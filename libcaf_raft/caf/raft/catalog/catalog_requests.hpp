@@ -64,6 +64,8 @@ public:
       own(std::move(group)),
       members_(members) {
     detail::ignore_returned_errors(self);
+    // It ends with its node or its `remote_catalog`, not with a client that has linked to it.
+    self->set_exit_handler([](scheduled_actor*, exit_msg&) {});
   }
 
   void on(const create& x);

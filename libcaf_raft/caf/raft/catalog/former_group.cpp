@@ -115,10 +115,10 @@ task<std::string> await_end_of_group(scheduled_actor* self, remote_dialer dial,
                                      std::map<server_id, std::string> addresses,
                                      timespan election_timeout) {
   awaited_reply<outcome> reply{self};
-  spawn_at<former_group_state>(self->system(), placement::scheduled,
-                               std::move(dial), std::move(former),
-                               std::move(addresses), 3 * election_timeout,
-                               reply.address());
+  auto& sys = self->system();
+  spawn_at<former_group_state>(sys, io_thread_if_any(sys), std::move(dial),
+                               std::move(former), std::move(addresses),
+                               3 * election_timeout, reply.address());
   auto result = co_await reply.get();
   co_return result ? result->text : "The end of a former group is not checked.";
 }

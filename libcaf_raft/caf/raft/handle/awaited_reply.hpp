@@ -23,7 +23,9 @@ public:
   }
 
   receiver_of<Reply, Others...> address() const {
-    return spawn_at<forwarder>(self_->system(), placement::scheduled,
+    // The actors of the application may occupy the scheduler.
+    auto& sys = self_->system();
+    return spawn_at<forwarder>(sys, io_thread_if_any(sys),
                                std::make_shared<way_back>(self_, id_));
   }
 

@@ -162,7 +162,8 @@ private:
 void detail::start_feed(const as_client::feed_source& group,
                         const strong_actor_ptr& subscriber,
                         feed_settings settings) {
-  spawn_at<feed_state>(group.home_system(), placement::scheduled, group,
+  auto where = settings.place;
+  spawn_at<feed_state>(group.home_system(), where, group,
                        actor_cast<weak_actor_ptr>(subscriber),
                        std::move(settings));
 }
