@@ -65,6 +65,7 @@ public:
       members_(members) {
     detail::ignore_returned_errors(self);
     // It ends with its node or its `remote_catalog`, not with a client that has linked to it.
+    // Only `exit_reason::kill` gets past this.
     self->set_exit_handler([](scheduled_actor*, exit_msg&) {});
   }
 
