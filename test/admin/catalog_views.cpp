@@ -33,6 +33,18 @@ TEST_CASE("a node is not healthy until it has started its members") {
   }
 }
 
+TEST_CASE("a node is not healthy after the end of its catalog") {
+  auto groups = std::make_shared<running_groups>();
+  groups->set_catalog_ended();
+  auto reports = admin::catalog_reporter(groups);
+  std::optional<admin::ailment> verdict;
+  std::vector<finding> findings;
+  reports.health({}, verdict);
+  reports.findings({}, findings);
+  CHECK(verdict.value().code == "catalog_ended");
+  CHECK(findings.at(0).code == "catalog_ended");
+}
+
 TEST_CASE("with a catalog, a lost node is to be retired") {
   auto groups = std::make_shared<running_groups>();
   auto advice_in = [&](group_id group) {

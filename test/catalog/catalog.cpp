@@ -309,6 +309,29 @@ TEST_CASE_FIXTURE(cluster,
                 errc::rejected, "nothing was done");
 }
 
+TEST_CASE_FIXTURE(cluster, "a catalog that is killed says so, and leaves no "
+                           "actor for its system to wait for") {
+  start({1, 2, 3});
+  auto port = *publish_catalog(at[2], 0, "127.0.0.1");
+  config other_cfg;
+  caf::actor_system other{other_cfg};
+  remote_catalog<counter> remote{other, {"127.0.0.1:" + std::to_string(port)}};
+  until_done(*remote, in_catalog::create{"a", ids({2})});
+  until_done(*remote, in_catalog::open{"a"});
+  until_done(at[1], in_catalog::open{"a"});
+  CHECK(!nodes[1]->groups()->has_catalog_ended());
+  caf::anon_send_exit(*remote, caf::exit_reason::kill);
+  caf::anon_send_exit(at[1], caf::exit_reason::kill);
+  caf::scoped_actor {
+    other
+    } -> wait_for(*remote);
+  caf::scoped_actor {
+    sys
+    } -> wait_for(at[1]);
+  CHECK(nodes[1]->groups()->has_catalog_ended());
+  CHECK(count(2, "a", 1) == 1);
+}
+
 TEST_CASE_FIXTURE(cluster, "a halted group starts again while its nodes run") {
   options.halt_failed_groups = true;
   start({1, 2, 3});

@@ -46,6 +46,9 @@ public:
   /// the one that makes a state machine, or `on_drop`. It starts no member meanwhile.
   bool is_catalog_blocked() const;
 
+  /// Whether the node had a catalog, and its actor has ended. It starts no member then.
+  bool has_catalog_ended() const;
+
   /// Whether the catalog has yet to start the members that this node had at its start, or
   /// they have yet to get their votes back.
   bool is_starting() const;
@@ -64,6 +67,8 @@ public:
 
   void set_catalog(actor x);
 
+  void set_catalog_ended();
+
   void set_overview(std::shared_ptr<const in_catalog::overview> x);
 
   void add(running_group x);
@@ -77,6 +82,7 @@ private:
   mutable std::mutex mutex_;
   std::map<group_id, running_group> all_;
   actor catalog_;
+  bool has_catalog_ended_ = false;
   bool is_starting_ = false;
   bool is_stopping_ = false;
   std::optional<std::chrono::steady_clock::time_point> call_since_;

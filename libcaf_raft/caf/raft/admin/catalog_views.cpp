@@ -86,12 +86,15 @@ json overview_json(const in_catalog::overview& x, size_t limit) {
 reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
   constexpr auto blocked = "the factory of a state machine, or on_drop, does "
                            "not return, so this node starts no member";
+  constexpr auto ended = "the catalog has ended at this node";
   reporter result;
   result.health = [of](const status&, std::optional<ailment>& verdict) {
     if (of->is_stopping())
       verdict = {"stopping", "this node is shutting down"};
     else if (of->is_catalog_blocked())
       verdict = {"catalog_blocked", blocked};
+    else if (!verdict && of->has_catalog_ended())
+      verdict = {"catalog_ended", ended};
     else if (!verdict && of->is_starting())
       verdict = {"catching_up", "this node is still starting its members, or "
                                 "they lack their votes; see kvctl catalog"};
@@ -105,6 +108,11 @@ reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
         {"catalog_blocked", log_level::error,
          std::string{"The catalog waits: "} + blocked + ".",
          "Find out what that function waits for, or restart this node."});
+    if (of->has_catalog_ended() && !of->is_stopping())
+      to.push_back({"catalog_ended", log_level::error,
+                    std::string{"No member can start: "} + ended + ".",
+                    "Unless you have removed this node, restart it. An actor "
+                    "that is killed ends a catalog that it has linked to."});
     auto group = of->find(member.group);
     if (member.group == in_catalog::own_group
         || (group && !group->name.empty()))

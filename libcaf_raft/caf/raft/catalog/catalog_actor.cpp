@@ -69,6 +69,17 @@ public:
     post_self(self, wake{});
   }
 
+  catalog_state(const catalog_state&) = delete;
+  catalog_state& operator=(const catalog_state&) = delete;
+
+  /// Also runs after `exit_reason::kill`, which no handler sees.
+  ~catalog_state() {
+    anon_send_exit(router_, exit_reason::user_shutdown);
+    node.actors.directory->set_catalog({});
+    node.running->set_overview(nullptr);
+    node.running->set_catalog_ended();
+  }
+
   void on(wake) {
     disk_.run();
   }
@@ -240,8 +251,6 @@ private:
     auto is_removed = node.enter() != nullptr;
     if (is_removed)
       co_await members_.stop_all();
-    node.actors.directory->set_catalog({});
-    node.running->set_overview(nullptr);
     self->quit();
   }
 

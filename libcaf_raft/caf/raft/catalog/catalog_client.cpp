@@ -44,6 +44,14 @@ public:
     own = typed_group<table>(client_);
   }
 
+  catalog_client_state(const catalog_client_state&) = delete;
+  catalog_client_state& operator=(const catalog_client_state&) = delete;
+
+  /// Also runs after `exit_reason::kill`, which no handler sees.
+  ~catalog_client_state() {
+    post_from_outside(client_, close_client{});
+  }
+
   using catalog_requests::on;
 
   void on(const open& x) {
@@ -74,7 +82,6 @@ public:
   }
 
   void on(leave) {
-    post(self, client_, close_client{});
     self->quit();
   }
 

@@ -58,6 +58,11 @@ bool running_groups::is_catalog_blocked() const {
               >= std::chrono::seconds(10);
 }
 
+bool running_groups::has_catalog_ended() const {
+  std::lock_guard guard{mutex_};
+  return has_catalog_ended_;
+}
+
 bool running_groups::is_starting() const {
   std::lock_guard guard{mutex_};
   return is_starting_;
@@ -87,6 +92,12 @@ void running_groups::set_call(
 void running_groups::set_catalog(actor x) {
   std::lock_guard guard{mutex_};
   std::swap(catalog_, x);
+  has_catalog_ended_ = false;
+}
+
+void running_groups::set_catalog_ended() {
+  std::lock_guard guard{mutex_};
+  has_catalog_ended_ = true;
 }
 
 void running_groups::set_overview(
