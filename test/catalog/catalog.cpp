@@ -316,7 +316,7 @@ TEST_CASE_FIXTURE(cluster, "a catalog that is killed says so, and leaves no "
   config other_cfg;
   caf::actor_system other{other_cfg};
   remote_catalog<counter> remote{other, {"127.0.0.1:" + std::to_string(port)}};
-  until_done(*remote, in_catalog::create{"a", ids({2})});
+  until_done(*remote, in_catalog::create{"a", ids({1})});
   until_done(*remote, in_catalog::open{"a"});
   until_done(at[1], in_catalog::open{"a"});
   CHECK(!nodes[1]->groups()->has_catalog_ended());

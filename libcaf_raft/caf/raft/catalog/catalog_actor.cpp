@@ -53,7 +53,10 @@ public:
     if (self->getf(abstract_actor::is_detached_flag))
       detail::note_machine_thread(
         std::make_shared<detail::handle_id>(self->id()));
-    own->attach_functor([kept_alive = actor_cast<handle>(self)] { /* nop */ });
+    // If this actor is killed, other nodes need the router as long as its members run.
+    own->attach_functor([kept_alive = actor_cast<handle>(self), to = router_] {
+      anon_send_exit(to, exit_reason::user_shutdown);
+    });
     post(self, router_, group_published{own_group, own});
     auto decode = [](as_client::applied_state, bytes_view x) {
       table copy;
@@ -74,7 +77,6 @@ public:
 
   /// Also runs after `exit_reason::kill`, which no handler sees.
   ~catalog_state() {
-    anon_send_exit(router_, exit_reason::user_shutdown);
     node.actors.directory->set_catalog({});
     node.running->set_overview(nullptr);
     node.running->set_catalog_ended();
