@@ -384,7 +384,7 @@ TEST_CASE("a catalog outlives an answer that its client does not handle") {
     auto send_only = [&](auto* self, const catalog_handle& catalog) {
       catalog->attach_functor([has_ended] { *has_ended = true; });
       careless = self->system().spawn([catalog](caf::event_based_actor* x) {
-        caf::send_as(caf::actor_cast<caf::actor>(x), catalog, create{"a"});
+        x->send(catalog, create{"a"});
         return caf::behavior{[catalog](const std::string&) {}};
       });
       return in_actor::sleep_for(self, 5s);

@@ -410,7 +410,7 @@ TEST_CASE("a client that ends badly leaves no other client waiting") {
   auto expected = errc::none;
   SUBCASE("it has no handler for the answer to its send") {
     auto careless = sys.spawn([&](caf::event_based_actor* self) {
-      caf::send_as(caf::actor_cast<caf::actor>(self), handle, add{1});
+      self->send(handle, add{1});
       return caf::behavior{[](const std::string&) {}};
     });
     sim.run_for(1s);
