@@ -595,6 +595,6 @@ TEST_CASE_FIXTURE(node_fixture, "a leader of a group takes about 20 KB") {
   auto before = heap_bytes();
   for (uint64_t id = 1; id <= groups; ++id)
     REQUIRE(write(*spawn(*self, id)) == errc::none);
-  // The margin is for messages and ended roles that the threads have yet to free.
-  CHECK(heap_bytes() <= before + groups * 21'000);
+  // The margin is for CAF 1.1, and for what the threads have yet to free.
+  CHECK(heap_bytes() <= before + groups * 22'000);
 }
