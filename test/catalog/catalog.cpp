@@ -322,12 +322,10 @@ TEST_CASE_FIXTURE(cluster, "a catalog that is killed says so, and leaves no "
   CHECK(!nodes[1]->groups()->has_catalog_ended());
   caf::anon_send_exit(*remote, caf::exit_reason::kill);
   caf::anon_send_exit(at[1], caf::exit_reason::kill);
-  caf::scoped_actor {
-    other
-    } -> wait_for(*remote);
-  caf::scoped_actor {
-    sys
-    } -> wait_for(at[1]);
+  caf::scoped_actor at_client{other};
+  at_client->wait_for(*remote);
+  caf::scoped_actor at_node{sys};
+  at_node->wait_for(at[1]);
   CHECK(nodes[1]->groups()->has_catalog_ended());
   CHECK(count(2, "a", 1) == 1);
 }

@@ -46,7 +46,7 @@ public:
   /// the one that makes a state machine, or `on_drop`. It starts no member meanwhile.
   bool is_catalog_blocked() const;
 
-  /// Whether the node had a catalog, and its actor has ended. It starts no member then.
+  /// Whether this node's catalog has ended. If so, the node starts no further members.
   bool has_catalog_ended() const;
 
   /// Whether the catalog has yet to start the members that this node had at its start, or
