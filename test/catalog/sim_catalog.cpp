@@ -397,6 +397,28 @@ TEST_CASE("a catalog outlives an answer that its client does not handle") {
   }
 }
 
+TEST_CASE("a catalog outlives a linked client that is killed") {
+  for (auto by : {door::node, door::client}) {
+    sharded_cluster it{{}, 3};
+    auto has_ended = std::make_shared<bool>(false);
+    caf::actor linked;
+    auto link = [&](auto* self, const catalog_handle& catalog) {
+      catalog->attach_functor([has_ended] { *has_ended = true; });
+      linked = self->system().spawn([catalog](caf::event_based_actor* x) {
+        x->link_to(catalog);
+        return caf::behavior{[catalog](const std::string&) {}};
+      });
+      return in_actor::sleep_for(self, 5s);
+    };
+    it.all.spawn<tally>(server_id{1}, link, by);
+    it.sim.run_for(1s);
+    REQUIRE(linked != nullptr);
+    caf::anon_send_exit(std::exchange(linked, {}), caf::exit_reason::kill);
+    it.sim.run_for(1s);
+    CHECK(!*has_ended);
+  }
+}
+
 TEST_CASE_FIXTURE(sharded_cluster, "idle handles cause no messages") {
   constexpr auto count = 30;
   for (auto i = 0; i < count; ++i)

@@ -407,6 +407,10 @@ TEST_CASE("a client that ends badly leaves no other client waiting") {
       .then([&](int64_t) { outcome = errc::none; },
             [&](const caf::error& x) { outcome = failure_of(x).code; });
   };
+  auto link_to_handle = [&](caf::event_based_actor* self) {
+    self->link_to(handle);
+    return caf::behavior{[](const std::string&) {}};
+  };
   auto expected = errc::none;
   SUBCASE("it has no handler for the answer to its send") {
     auto careless = sys.spawn([&](caf::event_based_actor* self) {
@@ -416,13 +420,27 @@ TEST_CASE("a client that ends badly leaves no other client waiting") {
     sim.run_for(1s);
     sys.spawn(ask_once);
   }
-  SUBCASE("it ends the handle, as by a link") {
+  SUBCASE("it has linked to the handle, and fails or is killed") {
+    for (auto why : {caf::exit_reason::user_shutdown, caf::exit_reason::kill}) {
+      auto linked = sys.spawn(link_to_handle);
+      sim.run_for(1s);
+      caf::anon_send_exit(linked, why);
+      sim.run_for(1s);
+    }
+    sys.spawn(ask_once);
+  }
+  SUBCASE("it ends the handle, and with that the linked actors") {
+    auto linked = sys.spawn(link_to_handle);
+    auto has_ended = std::make_shared<bool>(false);
+    linked->attach_functor([has_ended] { *has_ended = true; });
     sim.pause(server_id{2});
     sim.pause(server_id{3});
     sys.spawn(ask_once);
     sim.run_for(1ms);
     caf::anon_send_exit(handle, caf::exit_reason::user_shutdown);
     expected = errc::outcome_unknown;
+    sim.run_for(1ms);
+    CHECK(*has_ended);
   }
   sim.run_for(1s);
   CHECK(outcome == expected);

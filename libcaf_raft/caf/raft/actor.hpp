@@ -250,7 +250,7 @@ private:
 };
 
 actor spawn_host(actor_system& sys, const site& where, const char* name,
-                 state_factory make);
+                 state_factory make, bool is_shared = false);
 
 } // namespace detail
 
@@ -278,12 +278,18 @@ inline placement io_thread_if_any(const actor_system& sys) {
 /// @tparam State Has `handle`, `name`, a constructor (scheduled_actor*, ...)
 ///               and `on(message)` for each message of the handle. If it has
 ///               `take(message)`, all messages enter there instead. If it has
-///               `make_behavior()`, that returns the handlers.
+///               `make_behavior()`, that returns the handlers. If it has
+///               `is_shared = true`, links to the actor work one way: its end
+///               reaches the linked actors, but their end does not reach it.
 template <class State, class... Ts>
 typename State::handle
 spawn_at(actor_system& sys, const detail::site& where, Ts... xs) {
-  return actor_cast<typename State::handle>(detail::spawn_host(
-    sys, where, State::name, detail::factory_of<State>(std::move(xs)...)));
+  constexpr bool is_shared = requires {
+    requires State::is_shared;
+  };
+  return actor_cast<typename State::handle>(
+    detail::spawn_host(sys, where, State::name,
+                       detail::factory_of<State>(std::move(xs)...), is_shared));
 }
 
 // -- the bytes of brokers -----------------------------------------------------

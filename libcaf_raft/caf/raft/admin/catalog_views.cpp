@@ -111,8 +111,8 @@ reporter catalog_reporter(const std::shared_ptr<const running_groups>& of) {
     if (of->has_catalog_ended() && !of->is_stopping())
       to.push_back({"catalog_ended", log_level::error,
                     std::string{"No member can start: "} + ended + ".",
-                    "Unless you have removed this node, restart it. An actor "
-                    "that is killed ends a catalog that it has linked to."});
+                    "Unless you have removed this node, restart it. Do not "
+                    "send exit_reason::kill to a catalog."});
     auto group = of->find(member.group);
     if (member.group == in_catalog::own_group
         || (group && !group->name.empty()))

@@ -57,6 +57,8 @@ task<> answer_with(scheduled_actor* self, task<result_of<T>> work) {
 /// The requests that only need the catalog's own group, at a node or elsewhere.
 class catalog_requests {
 public:
+  static constexpr bool is_shared = true;
+
   /// @param members `options::members`, for a table of version 1.
   catalog_requests(scheduled_actor* owner, group_of<table> group,
                    size_t members)
@@ -64,7 +66,7 @@ public:
       own(std::move(group)),
       members_(members) {
     detail::ignore_returned_errors(self);
-    // It ends with its node or its `remote_catalog`, not with a client that has linked to it.
+    // It ends with its node or its `remote_catalog`, not at the exit message of a client.
     // Only `exit_reason::kill` gets past this.
     self->set_exit_handler([](scheduled_actor*, exit_msg&) {});
   }

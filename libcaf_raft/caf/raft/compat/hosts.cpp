@@ -16,30 +16,53 @@ namespace {
 using io_actor = io::broker;
 #endif
 
+/// Can make the links to an actor work one way.
+template <class Base>
+class linkable_host final : public state_host<Base> {
+public:
+  linkable_host(actor_config& cfg, const char* name, state_factory make,
+                bool is_shared)
+    : state_host<Base>(cfg, name, std::move(make)),
+      is_shared_(is_shared) {
+    // nop
+  }
+
+  /// If this returns false, `other` does not note the link, and so sends no exit message.
+  /// An exit handler would not be enough: it never sees `exit_reason::kill`.
+  bool add_backlink(abstract_actor* other) override {
+    return Base::add_backlink(other) && !is_shared_;
+  }
+
+private:
+  const bool is_shared_;
+};
+
 template <class Host>
 actor spawn_in_loop(actor_system& sys, io::network::multiplexer& loop,
-                    const char* name, state_factory make) {
+                    const char* name, state_factory make, bool is_shared) {
 #if CAF_RAFT_CAF_NEXT
   actor_config cfg{no_spawn_options, &loop};
-  return sys.spawn_class<Host>(cfg, name, std::move(make));
+  return sys.spawn_class<Host>(cfg, name, std::move(make), is_shared);
 #else
   actor_config cfg{&loop};
-  return sys.spawn_class<Host, no_spawn_options>(cfg, name, std::move(make));
+  return sys.spawn_class<Host, no_spawn_options>(cfg, name, std::move(make),
+                                                 is_shared);
 #endif
 }
 
 } // namespace
 
 actor spawn_host(actor_system& sys, const site& where, const char* name,
-                 state_factory make) {
-  using scheduled = state_host<event_based_actor>;
+                 state_factory make, bool is_shared) {
+  using scheduled = linkable_host<event_based_actor>;
   if (where.place == placement::scheduled)
-    return sys.spawn<scheduled>(name, std::move(make));
+    return sys.spawn<scheduled>(name, std::move(make), is_shared);
   if (where.place == placement::detached)
-    return sys.spawn<scheduled, caf::detached>(name, std::move(make));
+    return sys.spawn<scheduled, caf::detached>(name, std::move(make),
+                                               is_shared);
   auto& loop = where.loop ? *where.loop : sys.middleman().backend();
-  auto result = spawn_in_loop<state_host<io_actor>>(sys, loop, name,
-                                                    std::move(make));
+  auto result = spawn_in_loop<linkable_host<io_actor>>(
+    sys, loop, name, std::move(make), is_shared);
   // The loop runs until the actor has ended.
   if (where.loop)
     result->attach_functor([kept = where.loop] {});

@@ -423,6 +423,7 @@ class typed_front final : public group_front {
 public:
   using handle = front_state::handle;
   static constexpr const char* name = front_state::name;
+  static constexpr bool is_shared = true;
 
   typed_front(scheduled_actor* self, group_actor member,
               const session_options& options, const machine_requests& requests)
