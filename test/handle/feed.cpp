@@ -28,18 +28,23 @@ detail::feed_settings with_state(uint64_t from) {
 
 struct feed_fixture : virtual_process {
   explicit feed_fixture(detail::feed_settings settings) {
-    subscriber = sys.system().spawn([to = heard]() -> caf::behavior {
-      return {
-        [to](const applied_command& x) {
-          *to += to_string(x.entry.index()) + " ";
-        },
-        [to](commands_compacted x) { *to += "gap " + to_string(x.last) + " "; },
-        [to](applied_state at, const std::string& x) {
-          *to += x + " " + to_string(at.last) + " ";
-        },
-        [to](const feed_ended& x) { *to += to_string(x.reason.code); },
-      };
-    });
+    subscriber = sys.system().spawn(
+      [this, to = heard](caf::event_based_actor* self) -> caf::behavior {
+        return {
+          [this, self, to](const applied_command& x) {
+            *to += to_string(x.entry.index()) + " ";
+            if (x.entry.index() == index_t{2} && answer_second)
+              answer_second(self->make_response_promise());
+          },
+          [to](commands_compacted x) {
+            *to += "gap " + to_string(x.last) + " ";
+          },
+          [to](applied_state at, const std::string& x) {
+            *to += x + " " + to_string(at.last) + " ";
+          },
+          [to](const feed_ended& x) { *to += to_string(x.reason.code); },
+        };
+      });
     detail::start_feed(group.as<feed_source>(),
                        caf::actor_cast<caf::strong_actor_ptr>(subscriber),
                        std::move(settings));
@@ -73,6 +78,8 @@ struct feed_fixture : virtual_process {
   }
 
   std::shared_ptr<std::string> heard = std::make_shared<std::string>();
+  /// What the subscriber answers to the command with index 2.
+  std::function<void(caf::response_promise)> answer_second;
   collector<submit> group{sys.system()};
   caf::actor subscriber;
 };
@@ -160,6 +167,41 @@ TEST_CASE("a feed ends") {
   }
   it.run_for(5s);
   CHECK(it.group.all<submit>().empty());
+}
+
+TEST_CASE("a feed ends if a handler fails at any place of a page") {
+  feed_fixture it{{.from = index_t{1}}};
+  it.answer_second = [](caf::response_promise to) {
+    to.deliver(caf::make_error(caf::sec::runtime_error));
+  };
+  SUBCASE("the first") {
+    it.page({2, 3}, 4);
+  }
+  SUBCASE("in the middle") {
+    it.page({1, 2, 3}, 4);
+  }
+  SUBCASE("the last") {
+    it.page({1, 2}, 3);
+  }
+  CHECK(it.heard->ends_with(to_string(errc::rejected)));
+  CHECK(it.group.all<submit>().empty());
+}
+
+TEST_CASE(
+  "inside a page, other answers harm neither a feed nor its subscriber") {
+  feed_fixture it{{.from = index_t{1}}};
+  SUBCASE("a promise that is kept") {
+    it.answer_second = [](caf::response_promise to) { to.deliver(caf::unit); };
+  }
+  SUBCASE("a promise that is dropped") {
+    it.answer_second = [](const caf::response_promise&) {};
+  }
+  SUBCASE("a value") {
+    it.answer_second = [](caf::response_promise to) { to.deliver(int32_t{7}); };
+  }
+  it.page({1, 2, 3}, 4);
+  it.page({4}, 5);
+  CHECK(*it.heard == "1 2 3 4 ");
 }
 
 TEST_CASE("an actor that follows commands hears that the types do not fit") {

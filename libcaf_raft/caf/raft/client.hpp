@@ -153,8 +153,8 @@ using applied_subscriber = receiver_of<applied_command, commands_compacted>;
 /// entries of the library.
 ///
 /// Further commands follow when `who` has handled those before: at most 64 KiB
-/// or one command wait for it. The subscription ends with the subscriber, with
-/// the member, or if a handler of `who` fails or returns a value. Keep the
+/// or one command wait for it. The subscription ends with the subscriber or with
+/// the member, and may end if a handler of `who` fails or returns a value. Keep the
 /// handle of `who`, as for `subscribe`.
 ///
 /// Through a `remote_group`, it goes on at whichever member can be reached, and

@@ -51,7 +51,7 @@ using feed_source = receiver_of<submit>;
 /// - `feed_ended`, as the last message.
 ///
 /// Further messages follow when `who` has handled those before. The feed also ends
-/// with `who`, or if one of its handlers fails or returns a value. Keep the handle
+/// with `who`, or if one of its handlers fails; it may end if one returns a value. Keep the handle
 /// of `who`, as for `subscribe`.
 /// @param from If `who` has a copy already: the first entry that is not in it.
 template <class Machine, class Subscriber, class Query>

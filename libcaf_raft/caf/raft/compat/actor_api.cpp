@@ -2,6 +2,14 @@
 
 namespace caf::raft {
 
+bool detail::is_broken_promise([[maybe_unused]] const caf::error& x) {
+#if CAF_MAJOR_VERSION >= 1
+  return x == sec::broken_promise;
+#else
+  return false;
+#endif
+}
+
 void tick_after(event_based_actor* self, timespan delay) {
 #if CAF_MAJOR_VERSION >= 1
   self->mail(tick_atom_v).delay(delay).send(self);

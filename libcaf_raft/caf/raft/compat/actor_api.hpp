@@ -77,6 +77,9 @@ typename Base::behavior_type behavior_for(behavior handlers) {
 #endif
 }
 
+/// Returns whether CAF has sent this error for a response promise that was dropped.
+bool is_broken_promise(const caf::error& x);
+
 } // namespace detail
 
 /// The handle of a typed actor: `handle<result<Out>(In), ...>`.

@@ -34,6 +34,14 @@ public:
       settings_(std::move(settings)),
       next_(settings_.from),
       needs_state_(settings_.state_query && !next_) {
+    // Answers to the messages of a page that are not its last one. The subscriber need
+    // not keep its promises for these.
+    self_->set_default_handler(
+      [](scheduled_actor*, auto&) { return caf::message{}; });
+    self_->set_error_handler([this](scheduled_actor*, caf::error& why) {
+      if (!detail::is_broken_promise(why))
+        on_failed(why);
+    });
     ask();
   }
 
@@ -122,20 +130,21 @@ private:
       return ask();
     auto last = std::move(all.back());
     all.pop_back();
+    auto from = actor_cast<strong_actor_ptr>(self_);
     for (auto& x : all)
-      to->enqueue(detail::parcel_from(nullptr, make_message_id(), std::move(x)),
+      to->enqueue(detail::parcel_from(from, make_message_id(), std::move(x)),
                   self_->context());
     auto id = self_->new_request_id(message_priority::normal);
     self_->add_multiplexed_response_handler(
       id.response_id(),
-      behavior{
-        [this] { ask(); },
-        [this](const caf::error& why) {
-          end({errc::rejected, "the subscriber has failed: " + to_string(why)});
-        }});
-    to->enqueue(detail::parcel_from(actor_cast<strong_actor_ptr>(self_), id,
-                                    std::move(last)),
+      behavior{[this] { ask(); },
+               [this](const caf::error& why) { on_failed(why); }});
+    to->enqueue(detail::parcel_from(from, id, std::move(last)),
                 self_->context());
+  }
+
+  void on_failed(const caf::error& why) {
+    end({errc::rejected, "the subscriber has failed: " + to_string(why)});
   }
 
   void end(failure reason) {
