@@ -31,6 +31,29 @@ test('the members of a former cluster are forgotten', async () => {
   assert.equal(credentials, 'same-origin');
 });
 
+test('a token that may not see the cluster still notices its replacement', async () => {
+  let health = {};
+  let refusals = 0;
+  globalThis.fetch = async path => {
+    refusals += Number(path !== 'health');
+    const answer = path === 'health' ? {ok: true, json: async () => health}
+      : {ok: false, status: 403, json: async () => ({error: 'forbidden'})};
+    return /** @type {Response} */ (answer);
+  };
+  const contacts = new Contacts(new URL('http://127.0.0.1/'), () => {}, () => {});
+  let replacements = 0;
+  contacts.replaced = () => ++replacements;
+  const seen = [];
+  for (health of [{cluster_tag: 'a'}, {error: 'no_leader'}, {cluster_tag: 'b'}, {cluster_tag: 'b'}]) {
+    contacts.ask();
+    await new Promise(resolve => setImmediate(resolve));
+    seen.push(replacements);
+  }
+  assert.deepEqual(seen, [0, 0, 1, 1]);
+  // Only the first status and explanation: each refusal goes to the audit log.
+  assert.equal(refusals, 2);
+});
+
 test('the others are still found after the removal of the member of this page', async () => {
   Object.assign(globalThis, {localStorage: {getItem: () => null}});
   const members = [1, 2].map(id => ({id, address: `h:902${id}`}));

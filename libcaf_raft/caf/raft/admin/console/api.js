@@ -135,6 +135,14 @@ export async function readMember(address, cluster) {
 }
 
 /**
+ * Reads what tells this member's cluster from others. It needs no token.
+ * @returns {Promise<string | null>} Null if the member is not healthy.
+ */
+export const readClusterTag = () =>
+  fetch('health', {cache: 'no-store', signal: AbortSignal.timeout(1500)})
+    .then(x => x.json()).then(x => x.cluster_tag ?? null).catch(() => null);
+
+/**
  * Reads a page of the groups that run at this node.
  * @param {number} from The lowest id.
  * @param {number} limit

@@ -1,7 +1,7 @@
 // Asks all members for their status, each on its own, so that one that hangs does
 // not delay the others.
 
-import {readMember, Refused, useGroup} from './api.js';
+import {readClusterTag, readMember, Refused, useGroup} from './api.js';
 import {consoleAddress, newest} from './cluster.js';
 
 /** @import {Contact} from './cluster.js' */
@@ -28,8 +28,8 @@ export class Contacts {
   /** Whether it wants a token, or another one. */
   needsToken = false;
 
-  /** Why a valid token may not see the cluster. Nobody is asked then, since each refusal
-   *  goes to the audit log. @type {Refused | null} */
+  /** Why a valid token may not see the cluster. Nobody is asked for a status then, since each
+   *  refusal goes to the audit log. @type {Refused | null} */
   forbidden = null;
 
   /** Whether it says that the group does not run at its node. */
@@ -47,6 +47,9 @@ export class Contacts {
 
   /** It outlasts the answers of an empty member. @type {string | null} */
   #lastCluster = null;
+
+  /** Stands for that while the token is `forbidden`. @type {string | null} */
+  #lastTag = null;
 
   /** When the token was entered. */
   #tokenAt = 0;
@@ -107,14 +110,31 @@ export class Contacts {
 
   /** Asks all members that are not being asked already. */
   ask() {
-    if (this.forbidden)
+    if (this.forbidden) {
+      this.#askForTag();
       return;
+    }
     this.#ask('', this.home);
     for (const {id} of newest(this.all.values())?.members ?? []) {
       const address = this.addressOf(id);
       if (address)
         this.#ask(address, id);
     }
+  }
+
+  async #askForTag() {
+    const open = this.#open;
+    if (open.has('health'))
+      return;
+    open.add('health');
+    const tag = await readClusterTag();
+    open.delete('health');
+    if (!tag || open !== this.#open)
+      return;
+    const before = this.#lastTag;
+    this.#lastTag = tag;
+    if (before && tag !== before)
+      this.replaced();
   }
 
   /**
@@ -200,8 +220,10 @@ export class Contacts {
     // A 403 without this code is that of a proxy.
     this.forbidden = refusal.code === 'forbidden' ? refusal : null;
     this.needsToken = !this.forbidden;
-    if (this.forbidden)
-      this.refused();
+    if (!this.forbidden)
+      return;
+    this.#askForTag();
+    this.refused();
   }
 
   get #cluster() {
