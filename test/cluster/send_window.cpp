@@ -119,6 +119,26 @@ TEST_CASE("a window that is not used up grows only nearby, and only a little") {
   CHECK(size_after_small_messages(100us) < 64 << 10);
 }
 
+TEST_CASE(
+  "small frames do not make a window too large for a slow link nearby") {
+  for (int64_t rate : {100'000, 400'000, 650'000})
+    for (size_t frame : {16, 48, 200}) {
+      CAPTURE(rate);
+      CAPTURE(frame);
+      auto round_trip = 100us
+                        + timespan{1s} * static_cast<int64_t>(frame) / rate;
+      auto window = measured(100us);
+      for (time_point now{}; now < time_point{5s}; now += 2 * round_trip) {
+        REQUIRE(window.take(frame, now) == frame);
+        if (window.wants_mark())
+          window.reported(window.mark(now), now + round_trip);
+      }
+      auto passes_quickly
+        = static_cast<size_t>(rate * send_window::short_wait / 1s);
+      CHECK(window.size() <= std::max(passes_quickly, send_window::initial));
+    }
+}
+
 TEST_CASE("a window fills the link and keeps its queue short") {
   struct row {
     int64_t rate;

@@ -8,7 +8,7 @@ namespace caf::raft {
 namespace {
 
 /// Marks cost system calls, and a small window needs many. So within one network
-/// the window grows to this size even if nothing waits.
+/// the window grows to this size even if nothing waits, provided that the link is fast enough.
 constexpr size_t nearby_window = 32 << 10;
 constexpr timespan nearby_round_trip = std::chrono::milliseconds(1);
 
@@ -21,6 +21,14 @@ constexpr double careful_gain = 0.25;
 constexpr double least_proof = 0.2;
 
 } // namespace
+
+bool send_window::sent_part::shows_room_for(size_t window,
+                                            time_point read_at) const {
+  if (size == 0)
+    return false;
+  auto parts = static_cast<double>(window) / static_cast<double>(size);
+  return parts * (read_at - at) <= short_wait;
+}
 
 size_t send_window::take(size_t waiting, time_point now) {
   if (!measures_ && marks_.empty() && now - reported_at_ > stale_after) {
@@ -35,6 +43,8 @@ size_t send_window::take(size_t waiting, time_point now) {
   if (measures_ || sent_ - read_ + result > size_)
     result = 0;
   sent_ += result;
+  if (result > 0)
+    last_ = {result, now};
   // The window begins to grow before it is full.
   if (result < waiting || sent_ - read_ > size_ / 4 * 3)
     limited_at_ = sent_;
@@ -51,7 +61,7 @@ bool send_window::wants_mark() const {
 
 uint64_t send_window::mark(time_point now) {
   measures_ = false;
-  marks_.push_back({sent_, sent_ - read_, now});
+  marks_.push_back({sent_, sent_ - read_, now, last_});
   return marked_at_ = sent_;
 }
 
@@ -61,6 +71,7 @@ bool send_window::reported(uint64_t position, time_point now) {
   auto sent = marks_.front().at;
   auto filled = static_cast<double>(marks_.front().behind)
                 / static_cast<double>(size_);
+  auto last = marks_.front().last;
   marks_.pop_front();
   auto pause = now - std::max(sent, std::exchange(reported_at_, now));
   pause_ = std::max(pause, pause_ * 7 / 8);
@@ -75,8 +86,9 @@ bool send_window::reported(uint64_t position, time_point now) {
     // The wait behind a full window would be longer, in proportion. A window can be full at three
     // quarters, if the next part does not fit.
     auto has_proven = filled >= std::max(least_proof, 0.75 * wait / accepted);
+    auto is_near = size_ < nearby_window && now - sent < nearby_round_trip;
     if ((is_limited() && has_proven)
-        || (size_ < nearby_window && now - sent < nearby_round_trip))
+        || (is_near && last.shows_room_for(size_ + more, now)))
       size_ = std::min(size_ + more, largest);
   } else if (sent >= handled_at_) {
     // Older marks do not show the effect of the last reduction.

@@ -56,11 +56,23 @@ public:
   bool reported(uint64_t position, time_point now);
 
 private:
+  /// The bytes that one call of `take` has let pass.
+  struct sent_part {
+    size_t size = 0;
+    time_point at;
+
+    /// Returns whether a window would pass within `short_wait`, at the rate that these bytes
+    /// have had at least. A short round trip alone says nothing about that rate.
+    bool shows_room_for(size_t window, time_point read_at) const;
+  };
+
   struct sent_mark {
     uint64_t position = 0;
     /// How many bytes were on their way before it.
     uint64_t behind = 0;
     time_point at;
+    /// The last of these bytes.
+    sent_part last;
   };
 
   /// Whether the window was nearly full, or too small for a frame, since the oldest of
@@ -77,6 +89,7 @@ private:
   /// The values of `sent_` at the newest mark, and when the window last was a limit.
   uint64_t marked_at_ = 0;
   uint64_t limited_at_ = 0;
+  sent_part last_;
   /// The marks on their way.
   std::deque<sent_mark> marks_;
   timespan quickest_ = timespan::max();
