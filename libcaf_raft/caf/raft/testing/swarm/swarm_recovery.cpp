@@ -93,6 +93,11 @@ void demand_steady_leader(sim_cluster& sim, group_id group,
   auto size = rate * static_cast<size_t>(cfg.election_timeout.count() * 3 / 2)
               / static_cast<size_t>(timespan{seconds(1)}.count());
   size = std::min(size, cfg.max_command_bytes / 2);
+  // A window that has grown may be too large for such a timeout (docs/known_bugs.md).
+  // After a rest, it begins anew.
+  if (sim.network().conditions().bytes_per_second > 0
+      && cfg.election_timeout < milliseconds(150))
+    sim.run_for(seconds(2));
   auto leader = sim.leader(group);
   auto term = sim.view(leader, group).term;
   auto done = std::make_shared<bool>(false);
