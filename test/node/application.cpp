@@ -20,6 +20,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(application::earlier)
 #include "caf/raft/all.hpp"
 #include "caf/raft/compat/metric_registry.hpp"
 #include "caf/raft/remote_group.hpp"
+#include "caf/raft/running_groups.hpp"
 #include "caf/raft/support/tcp_socket.hpp"
 #include "caf/raft/testing/sim_cluster.hpp"
 #include "fixtures/net_sockets.hpp"
@@ -423,9 +424,15 @@ TEST_CASE("a client that ends badly leaves no other client waiting") {
   SUBCASE("it has linked to the handle, and fails or is killed") {
     for (auto why : {caf::exit_reason::user_shutdown, caf::exit_reason::kill}) {
       auto linked = sys.spawn(link_to_handle);
+      auto unlinked
+        = sys.spawn([] { return caf::behavior{[](const std::string&) {}}; });
       sim.run_for(1s);
       caf::anon_send_exit(linked, why);
+      caf::anon_send_exit(unlinked, why);
       sim.run_for(1s);
+      // A link that is left would keep the memory of the actor.
+      CHECK(linked->ctrl()->weak_refs.load()
+            == unlinked->ctrl()->weak_refs.load());
     }
     sys.spawn(ask_once);
   }
@@ -589,6 +596,31 @@ TEST_CASE("a client ends although its member reads nothing") {
   }
   resume.set_value();
   CHECK(ask(group, acquire{"later"}));
+}
+
+TEST_CASE("no handle ends with a client that has linked to it") {
+  one_node<counter> it;
+  auto port = publish_group(it.group, 0, "127.0.0.1");
+  REQUIRE(port);
+  caf::actor_system_config cfg;
+  configure(cfg);
+  caf::actor_system sys{cfg};
+  remote_group<counter> remote{sys, {fmt::format("127.0.0.1:{}", *port)}};
+  auto link_and_fail = [](const auto& to) {
+    auto ended = std::make_shared<std::promise<void>>();
+    to.home_system().spawn([=](caf::event_based_actor* self) {
+      // CAF calls it after it has served the later link.
+      self->attach_functor([ended] { ended->set_value(); });
+      self->link_to(to);
+      self->quit(caf::exit_reason::kill);
+    });
+    ended->get_future().wait();
+  };
+  link_and_fail(it.group);
+  link_and_fail(it.here->groups()->all().at(0).member);
+  link_and_fail(*remote);
+  CHECK(ask(it.group, add{1}));
+  CHECK(ask(*remote, add{1}));
 }
 
 TEST_CASE("a word before a query returns a stamp, also in another process") {

@@ -212,6 +212,7 @@ class group_state {
 public:
   using handle = group_of<Machine>;
   static constexpr const char* name = "raft.group";
+  static constexpr bool is_shared = true;
 
   group_state(scheduled_actor* self, group_actor member,
               detail::session_options options = {})

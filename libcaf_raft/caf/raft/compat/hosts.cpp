@@ -16,6 +16,22 @@ namespace {
 using io_actor = io::broker;
 #endif
 
+#if CAF_MAJOR_VERSION >= 1
+using enqueue_result = bool;
+using enqueue_context = scheduler*;
+#else
+using enqueue_result = void;
+using enqueue_context = execution_unit*;
+#endif
+
+/// Returns whether CAF has sent an exit message along a link. An actor that sends one itself
+/// has not ended yet.
+bool is_from_link(const exit_msg& x) {
+  auto source = actor_cast<strong_actor_ptr>(x.source);
+  return source ? source->get()->getf(abstract_actor::is_terminated_flag)
+                : static_cast<bool>(x.source);
+}
+
 /// Can make the links to an actor work one way.
 template <class Base>
 class linkable_host final : public state_host<Base> {
@@ -27,10 +43,16 @@ public:
     // nop
   }
 
-  /// If this returns false, `other` does not note the link, and so sends no exit message.
-  /// An exit handler would not be enough: it never sees `exit_reason::kill`.
-  bool add_backlink(abstract_actor* other) override {
-    return Base::add_backlink(other) && !is_shared_;
+  using state_host<Base>::enqueue;
+
+  /// An exit handler would not be enough: it never sees `exit_reason::kill`. The message must
+  /// still arrive, without its reason, since CAF removes the link only then.
+  enqueue_result enqueue(mailbox_element_ptr msg,
+                         enqueue_context context) override {
+    if (any_message content{msg->content()}; is_shared_ && content.size() == 1)
+      if (const auto* x = content.get_if<exit_msg>(0); x && is_from_link(*x))
+        msg = parcel_from(nullptr, msg->mid, exit_msg{x->source, {}});
+    return Base::enqueue(std::move(msg), context);
   }
 
 private:

@@ -51,6 +51,7 @@ class remote_client_state {
 public:
   using handle = remote_client_actor;
   static constexpr const char* name = "raft.remote_client";
+  static constexpr bool is_shared = true;
 
   remote_client_state(scheduled_actor* self, remote_dialer dial,
                       const std::vector<std::string>& addresses,

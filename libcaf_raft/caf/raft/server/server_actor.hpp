@@ -38,6 +38,7 @@ class server_state {
 public:
   using handle = server_actor;
   static constexpr const char* name = "raft.server";
+  static constexpr bool is_shared = true;
 
   server_state(scheduled_actor* self, server_setup_ptr setup);
 
