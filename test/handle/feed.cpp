@@ -42,7 +42,10 @@ struct feed_fixture : virtual_process {
           [to](applied_state at, const std::string& x) {
             *to += x + " " + to_string(at.last) + " ";
           },
-          [to](const feed_ended& x) { *to += to_string(x.reason.code); },
+          [to, why = reason](const feed_ended& x) {
+            *to += to_string(x.reason.code);
+            *why = x.reason.text;
+          },
         };
       });
     detail::start_feed(group.as<feed_source>(),
@@ -80,6 +83,7 @@ struct feed_fixture : virtual_process {
   std::shared_ptr<std::string> heard = std::make_shared<std::string>();
   /// What the subscriber answers to the command with index 2.
   std::function<void(caf::response_promise)> answer_second;
+  std::shared_ptr<std::string> reason = std::make_shared<std::string>();
   collector<submit> group{sys.system()};
   caf::actor subscriber;
 };
@@ -183,6 +187,12 @@ TEST_CASE("a feed ends if a handler fails at any place of a page") {
   SUBCASE("the last") {
     it.page({1, 2}, 3);
   }
+  SUBCASE("the last, by dropping its promise") {
+    it.answer_second = [](const caf::response_promise&) {};
+    it.page({1, 2}, 3);
+  }
+  it.run();
+  CHECK(it.reason->starts_with("the subscriber has"));
   CHECK(it.heard->ends_with(to_string(errc::rejected)));
   CHECK(it.group.all<submit>().empty());
 }

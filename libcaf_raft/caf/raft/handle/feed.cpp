@@ -75,11 +75,14 @@ public:
   }
 
 private:
+  static constexpr auto group_has_ended = "the group has ended in this process";
+
   /// The pause after a failure.
   static constexpr timespan usual_pause = std::chrono::milliseconds(100);
   static constexpr timespan longest_pause = std::chrono::seconds(30);
 
   void ask() {
+    reason_.text = group_has_ended;
     if (!subscriber_.lock())
       return self_->quit();
     feed_request request{next_, settings_.wants_members};
@@ -134,6 +137,8 @@ private:
     for (auto& x : all)
       to->enqueue(detail::parcel_from(from, make_message_id(), std::move(x)),
                   self_->context());
+    // CAF 0.17 sends no error for a dropped promise, and nothing else refers to this actor.
+    reason_.text = "the subscriber has dropped its response promise";
     auto id = self_->new_request_id(message_priority::normal);
     self_->add_multiplexed_response_handler(
       id.response_id(),
@@ -163,7 +168,7 @@ private:
   index_t next_;
   bool needs_state_;
   timespan pause_ = usual_pause;
-  failure reason_{errc::rejected, "the group has ended in this process"};
+  failure reason_{errc::rejected, group_has_ended};
 };
 
 } // namespace
