@@ -105,12 +105,16 @@ protected:
             result_handler then = {}) {
     ++open_;
     ctx_.submit(kind, encode_request(request),
-                [this, then = std::move(then)](const raft::outcome& x) {
+                [this, kind, then = std::move(then)](const raft::outcome& x) {
                   --open_;
                   if (x.code != raft::errc::none || !then)
                     return;
                   auto result = decode_result(x.answer);
-                  if (result && result->error != store_error::not_switched)
+                  if (!result || result->error == store_error::not_switched)
+                    return;
+                  // A refused query says nothing about the store.
+                  if (kind == raft::request_kind::command
+                      || result->error == store_error::none)
                     then(*result, x.entry.index);
                 });
   }

@@ -331,9 +331,11 @@ std::optional<raft::bytes> kv_store::serve(const store_request& x,
   result->revision = bounds.newest;
   result->compacted = bounds.compacted;
   auto encoded = encode_result(*result);
-  if (may_give(encoded, entry.payload,
-               is_command ? raft::request_kind::command
-                          : raft::request_kind::query))
+  // The member's own jobs ask these, and must not wait for clients that read slowly.
+  if (is_any_of<due_leases, describe_store>(x)
+      || may_give(encoded, entry.payload,
+                  is_command ? raft::request_kind::command
+                             : raft::request_kind::query))
     return encoded;
   return encode_result(
     {.error = is_command ? store_error::result_dropped : store_error::busy,

@@ -204,6 +204,20 @@ TEST_CASE("leases are listed by their end") {
   CHECK(order == "3421");
 }
 
+TEST_CASE("leases end although clients have used up the memory for answers") {
+  store_fixture kv;
+  kv.store.limit_answers(std::make_shared<answer_budget>(0, 5s));
+  for (lease_id id = 1; id <= 2000; ++id) {
+    kv.ask(grant_lease{id, 3600});
+    kv.now += 1s;
+  }
+  kv.ask(grant_lease{9999, 10});
+  kv.ask(member_record{.id = raft::server_id{2}, .wants_lease_ages = true});
+  kv.now += 11s;
+  CHECK(due_in(kv, kv.term.value) == "9999");
+  CHECK(kv.answers.back().size() >= answer_budget::large);
+}
+
 TEST_CASE("a member that has replayed its log takes the leader's times") {
   store_fixture leader;
   store_fixture late;
