@@ -62,7 +62,7 @@ struct archive_tour {
       } else if (base.index >= next) {
         if (next && next < base.index)
           show_hole(from, next, base.index - 1);
-        fmt::print("{}  {}  first state, {} keys\n", exact_time(base.time),
+        fmt::print("{}  {}  first state, {} keys\n", time_including(base.time),
                    base.index.value, store->state().live().size());
         next = show_log(from, base, *store);
       }
@@ -120,7 +120,7 @@ struct archive_tour {
                                     time = x.time;
                                     return true;
                                   });
-    fmt::print("{}  {}  last state, {} keys\n", exact_time(time),
+    fmt::print("{}  {}  last state, {} keys\n", time_including(time),
                next.value - 1, store.state().live().size());
     return next;
   }

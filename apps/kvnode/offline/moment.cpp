@@ -59,4 +59,8 @@ std::string exact_time(caf::raft::wall_time x) {
                      time.subseconds().count());
 }
 
+std::string time_including(caf::raft::wall_time x) {
+  return exact_time(std::chrono::ceil<std::chrono::microseconds>(x));
+}
+
 } // namespace kvnode

@@ -21,4 +21,7 @@ std::optional<moment> parse_moment(std::string_view text);
 /// Returns a time in UTC, to the microsecond, as `parse_moment` takes it.
 std::string exact_time(caf::raft::wall_time x);
 
+/// The same, rounded up, so that `--until` with this time includes what happened at `x`.
+std::string time_including(caf::raft::wall_time x);
+
 } // namespace kvnode

@@ -150,7 +150,7 @@ raft::index_t revision_at(const archived_cluster& from, raft::wall_time until,
         "Choose a revision from --until {} to --until {}",
         std::max(found.last, first.index).value, found.last_after_jump.value));
   if (found.reached == raft::wall_time{})
-    not_covered(from, "the archive begins at " + exact_time(first.time));
+    not_covered(from, "the archive begins at " + time_including(first.time));
   auto& later = found.later;
   if (!later)
     not_covered(from, fmt::format("the archive does not tell what happened "
@@ -354,7 +354,7 @@ saved_state load_saved_state(const std::filesystem::path& path,
                           x.path.string(),
                           x.files.bases.empty()
                             ? "without a base"
-                            : "from " + exact_time(x.files.bases[0].time));
+                            : "from " + time_including(x.files.bases[0].time));
   throw std::runtime_error{
     "the archive has several clusters. Name the directory of one" + choice};
 }

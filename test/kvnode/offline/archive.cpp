@@ -820,6 +820,8 @@ TEST_CASE("a moment is a revision, or a time with its zone") {
                  "2001-09-08T22:16:40.2500000009-0330"})
     CHECK(parse_moment(x) == moment{start + 250ms});
   CHECK(exact_time(start + 250ms) == "2001-09-09T01:46:40.250000Z");
+  CHECK(time_including(start + 250ms) == exact_time(start + 250ms));
+  CHECK(time_including(start + 250ms + 1ns) == "2001-09-09T01:46:40.250001Z");
   for (auto x : {"", "0", "-1", "2001-09-09", "2001-09-09T01:46:40",
                  "2001-02-30T01:46:40Z", "2001-09-09T01:46:40Zx",
                  "9999-09-09T01:46:40Z", "99999999999999999999999"})
