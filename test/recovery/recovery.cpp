@@ -11,6 +11,8 @@
 #include <doctest/doctest.h>
 
 #include <fstream>
+#include <sys/stat.h>
+#include <unistd.h>
 
 using namespace caf::raft;
 using namespace caf::raft::offline;
@@ -198,7 +200,12 @@ TEST_CASE("a new cluster replaces no data, and a failure leaves none") {
   cfg.sets_aside = true;
   std::ofstream{directory.path + "/notes"} << "of the operator";
   auto second = found_cluster(cfg, {{one, make_store()}}).value();
+  // Only root can give a directory away.
+  auto owner = geteuid() == 0 ? uid_t{65534} : geteuid();
+  REQUIRE(chown(directory.path.c_str(), owner, static_cast<gid_t>(-1)) == 0);
   auto aside = *set_aside(directory.path);
+  struct stat info = {};
+  CHECK((stat(aside.c_str(), &info) == 0 && info.st_uid == owner));
   CHECK(set_aside(directory.path)->empty());
   CHECK(fs::exists(directory.path + "/notes"));
   CHECK(stopped_member::open(second.set_aside).value()->cluster

@@ -319,6 +319,11 @@ std::string set_aside(const std::string& directory, const aside_folders& to) {
       && data_files(directory).empty())
     return {};
   fs::create_directory(directory + unfinished_folder);
+  // The owner of the directory must be able to read and remove what root has set aside.
+  if (struct stat info = {};
+      geteuid() == 0 && stat(directory.c_str(), &info) == 0)
+    std::ignore = lchown((directory + unfinished_folder).c_str(), info.st_uid,
+                         info.st_gid);
   sync_directory(directory);
   return folder_in(directory, to, finish_setting_aside(directory, to));
 }
