@@ -63,6 +63,7 @@ TEST_CASE("a member says which others are missing, and why") {
   member_1.on_link(server_id{2}, "");
   member_1.on_introduce(introduction(2));
   CHECK(member_1.waiting_for() == "all members are present");
+  CHECK(member_1.waiting_for("a cluster runs") == "a cluster runs");
   CHECK(dies([] { cluster_bootstrap{member_sender(4), addresses}; }));
 }
 

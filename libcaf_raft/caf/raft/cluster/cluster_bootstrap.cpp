@@ -189,7 +189,7 @@ result_of<done> cluster_bootstrap::check(const bootstrapped& msg) const {
   return done{};
 }
 
-std::string cluster_bootstrap::waiting_for() const {
+std::string cluster_bootstrap::waiting_for(const std::string& obstacle) const {
   for (auto& [id, answer] : answers_)
     if (answer.verdict == introduction_verdict::lost_directory)
       return answer.text;
@@ -201,7 +201,8 @@ std::string cluster_bootstrap::waiting_for() const {
     if (id != self_.id && !is_present(id))
       missing.push_back(describe(id));
   if (missing.empty())
-    return "all members are present" + problems();
+    return (obstacle.empty() ? "all members are present" : obstacle)
+           + problems();
   return fmt::format("waiting for {} to come up{}", fmt::join(missing, ", "),
                      problems());
 }

@@ -76,7 +76,8 @@ public:
   /// Returns what we are waiting for, as a sentence for the operator: our
   /// directory was lost, the lists of the members differ, or members are
   /// missing.
-  std::string waiting_for() const;
+  /// @param obstacle If set, the reason to give when no member is missing.
+  std::string waiting_for(const std::string& obstacle = {}) const;
 
   /// Returns the end of that sentence: what is wrong with each member, after semicolons.
   std::string problems() const;

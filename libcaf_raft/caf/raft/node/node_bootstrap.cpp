@@ -455,7 +455,7 @@ std::string node_state::reason_to_wait() const {
                          "added{}",
                          env_.address, bootstrap_->problems());
     if (env_.join || !objection.empty())
-      return bootstrap_->waiting_for();
+      return bootstrap_->waiting_for(objection);
     return fmt::format(
       "waiting for a member of cluster {}. A new cluster draws "
       "its own id: to create one, start without a cluster id",
