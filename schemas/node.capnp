@@ -218,7 +218,7 @@ struct NodeHeartbeat {
   # Whether the node heartbeats of the receiver arrive at the sender.
 
   leads @1 :UInt64;
-  # How many groups the sender leads.
+  # How many groups the sender leads; 2^30 while its disk is full or stuck.
 }
 
 struct RelayedText {

@@ -611,6 +611,17 @@ TEST_CASE_FIXTURE(with_group, "a full disk is named until it has space again") {
   CHECK(problem() == "");
 }
 
+TEST_CASE_FIXTURE(with_group,
+                  "a stuck disk is named although the catalog writes nothing") {
+  move_to({1});
+  sim.run_for(15s);
+  sim.stall_disk(server_id{1});
+  CHECK(!use(1, "a", add{}));
+  sim.run_for(15s);
+  auto view = call(4, in_catalog::get_overview{}).value();
+  CHECK(view.nodes.at(0).health == in_catalog::node_health::cannot_store);
+}
+
 TEST_CASE("a handle at a node with a full disk uses the other members") {
   with_group it;
   it.lead_catalog_at_node_5();

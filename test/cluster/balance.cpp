@@ -44,6 +44,14 @@ TEST_CASE("a node gives groups to those that lead at least two fewer") {
     {4, {{two, 9}, {three, 9}}, true, 50, 2, 2},
     {4, {{two, 90}, {three, 9}}, true, 50, 0, 4},
     {4, {}, true, 50, 2, 2},
+    {12, {{two, balance::takes_no_groups}, {three, 12}}, false, 50, 0, 0},
+    {4, {{two, balance::takes_no_groups}, {three, 9}}, true, 50, 0, 4},
+    {4,
+     {{two, balance::takes_no_groups}, {three, balance::takes_no_groups}},
+     true,
+     50,
+     0,
+     0},
   };
   for (auto& x : rows) {
     CAPTURE(&x - rows.data());

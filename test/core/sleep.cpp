@@ -181,6 +181,28 @@ TEST_CASE_FIXTURE(idle_leader,
   CHECK(successors(true) == ids{2});
 }
 
+TEST_CASE_FIXTURE(idle_leader,
+                  "a drain passes over a voter that cannot serve") {
+  auto msg = beat_of(self, member_sender(3), self.round);
+  on_heartbeat_result(self, msg, t0);
+  CHECK(successors(true) == ids{2, 3});
+  SUBCASE("its disk is full") {
+    msg.is_full = true;
+  }
+  SUBCASE("it cannot follow the group") {
+    msg.lacks_state = true;
+  }
+  on_heartbeat_result(self, msg, t0);
+  CHECK(successors(true) == ids{2});
+}
+
+TEST_CASE_FIXTURE(idle_leader, "a leader whose voters all drain says so") {
+  record_of(self, 2).drains = record_of(self, 3).drains = true;
+  CHECK(begin_transfer(self, server_id{}, t0, cfg)
+          .error()
+          .text.ends_with("drained of their leaderships"));
+}
+
 TEST_CASE_FIXTURE(
   idle_leader,
   "a sleeper is a better successor than a voter that has just gone") {

@@ -148,6 +148,60 @@ TEST_CASE("a node that drains gives all groups away, and takes none") {
   CHECK(sim.led_by(1) == usual);
 }
 
+TEST_CASE("no leadership goes to a node that cannot use it") {
+  auto cfg = balanced(10, 5);
+  cfg.group.transfer_hold = 2s;
+  idle_cluster sim{cfg};
+  auto is_busy = true;
+  SUBCASE("its disk is stuck") {
+    sim.stall_disk(three);
+    is_busy = false;
+  }
+  SUBCASE("its disk is full") {
+    sim.fill_disk(three, 0);
+    is_busy = false;
+  }
+  SUBCASE("it lags") {
+    for (auto id : sim.ids())
+      if (id != three)
+        sim.network().slow_down(id, three, 700ms);
+  }
+  SUBCASE("it reaches no majority") {
+    for (auto id : {two, server_id{4}, server_id{5}}) {
+      sim.network().cut(three, id);
+      sim.network().cut(id, three);
+    }
+  }
+  auto use_for = [&](timespan time) {
+    for (auto end = sim.now() + time; sim.now() < end; sim.run_for(200ms))
+      sim.ask_each(one, request_kind::command, 1s);
+  };
+  use_for(20s);
+  for (auto group : sim.groups())
+    if (sim.leader(group) == three)
+      sim.transfer(three, group, one, 2s, [](const outcome&) {});
+  // Balance evens out the other nodes meanwhile.
+  use_for(20s);
+  REQUIRE(sim.led_by(3) == 0);
+  auto before = sim.transfers;
+  is_busy ? use_for(20s) : sim.run_for(20s);
+  CHECK(sim.transfers == before);
+}
+
+TEST_CASE("a drain goes round a node whose disk is full or stuck") {
+  idle_cluster sim{balanced(6)};
+  SUBCASE("full") {
+    sim.fill_disk(three, 0);
+  }
+  SUBCASE("stuck") {
+    sim.stall_disk(three);
+  }
+  sim.ask_each(one, request_kind::command, 1s);
+  sim.run_for(10s);
+  CHECK(drains(sim, one, 1s));
+  CHECK(sim.led_by(2) == 6);
+}
+
 TEST_CASE("a node that drains leads if it must, and then hands over") {
   idle_cluster sim{balanced(4)};
   REQUIRE(drains(sim, one, 1s));

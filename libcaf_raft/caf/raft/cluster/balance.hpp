@@ -7,6 +7,10 @@
 
 namespace caf::raft::balance {
 
+/// The load that a node announces while its disk is full or stuck. It is a number, so that the
+/// balance of 0.3.0 avoids such a node, too.
+inline constexpr size_t takes_no_groups = size_t{1} << 30;
+
 /// Decides which leaderships a node gives away, and to whom: to the voter whose node
 /// leads the fewest groups, if that is at least two fewer than this one. So each
 /// transfer makes the numbers more even, whichever members the groups have, and none
@@ -14,7 +18,7 @@ namespace caf::raft::balance {
 /// @param led    The groups that this node leads.
 /// @param loads  How many groups the other nodes lead. Missing ones count as equal to
 ///               this node.
-/// @param drains Whether to give groups away whatever the numbers are.
+/// @param drains Whether to give groups away whatever the numbers are, except for `takes_no_groups`.
 /// @param limit  The most transfers.
 template <class Group>
 std::map<Group, server_id>
@@ -33,7 +37,8 @@ plan_transfers(const std::map<Group, core::succession>& led,
     if (x.voters.empty() || now < x.not_before)
       continue;
     auto to = std::ranges::min(x.voters, {}, load);
-    if (load(to) + 2 <= led.size() - result.size() || drains) {
+    if (load(to) + 2 <= led.size() - result.size()
+        || (drains && load(to) < takes_no_groups)) {
       result[group] = to;
       loads[to] += senders;
     }

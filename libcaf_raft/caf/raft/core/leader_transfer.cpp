@@ -1,6 +1,7 @@
 #include "caf/raft/core/leader.hpp"
 #include "caf/raft/core/membership.hpp"
 
+#include <algorithm>
 #include <tuple>
 
 // Leadership transfer (§3.10).
@@ -47,9 +48,15 @@ result_of<server_id> begin_transfer(leader& self, server_id to, time_point now,
                      + to_string(self.transfer_in_progress->to)};
   if (!to)
     to = best_successor(self, now, cfg);
+  auto drains = [&](server_id id) {
+    return was_heard(self, id, now, cfg) && self.peers.at(id).drains;
+  };
   if (!to)
-    return failure{errc::rejected,
-                   "no other voter has responded within the election timeout"};
+    return failure{
+      errc::rejected,
+      std::ranges::any_of(self.state.members().voters, drains)
+        ? "the other voters that respond are drained of their leaderships"
+        : "no other voter has responded within the election timeout"};
   auto name = "member " + to_string(to);
   if (to == self.state.me.id)
     return failure{errc::rejected, name + " is already the leader"};

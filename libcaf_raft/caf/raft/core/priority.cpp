@@ -21,9 +21,11 @@ constexpr auto transfers_are_remembered = 1000;
 timespan steady_for(const leader& self, peer_record& peer, time_point now,
                     const settings& cfg) {
   auto& x = peer.offer;
-  auto is_fit = x.priority > cfg.priority
-                && x.log.keeps_up(peer.progress.match_index(),
-                                  self.state.log.last_index(), now, cfg)
+  auto keeps_up = x.log.keeps_up(peer.progress.match_index(),
+                                 self.state.log.last_index(), now, cfg);
+  if (!keeps_up)
+    x.lags_until = now + first_patience * cfg.election_timeout;
+  auto is_fit = x.priority > cfg.priority && keeps_up
                 && is_voter(self.state.members(), peer.id)
                 && was_heard(self, peer.id, now, cfg);
   if (!is_fit)
@@ -89,10 +91,14 @@ succession succession_of(const leader& self,
   auto highest = drains ? 0 : cfg.priority;
   for (auto& [id, x] : self.peers) {
     auto answers = x.sleeps
-                   || (drains && x.answered && !x.is_silent
-                       && was_heard(self, id, now, cfg));
+                   || (drains && x.answered && !x.is_silent && x.has_state
+                       && !x.is_full && was_heard(self, id, now, cfg));
+    auto lags = now < x.offer.lags_until
+                && x.progress.match_index() < self.state.log.last_index();
+    // Commands wait until the successor has caught up, which only a drain is worth.
     auto is_near = x.progress.match_index() + cfg.max_append_entries
-                   >= self.state.commit_index;
+                     >= self.state.commit_index
+                   && (drains || !lags);
     if (!answers || !is_near || x.drains || x.offer.priority < highest
         || !connected.contains(id) || !is_voter(self.state.members(), id))
       continue;

@@ -37,6 +37,8 @@ struct priority_offer {
   /// Since when it has offered more than the leader has, and has kept up.
   std::optional<time_point> steady_since{};
   pace log{};
+  /// A follower that is too slow keeps up for moments, so it counts as lagging until then.
+  time_point lags_until{};
 };
 
 /// Remembers to whom this member has given leadership for their priority. One that
@@ -77,7 +79,7 @@ struct succession {
 };
 
 /// Returns the voters with the highest priority among those that could take over at
-/// once. Unless this node drains, they must sleep, so their disks have room, and
+/// once. Unless this node drains, they must sleep and keep up with the log, and
 /// their priority must be the leader's own.
 /// @param is_chosen As for `preferred_successor`. It does not hold up a drain.
 succession succession_of(const leader& self,

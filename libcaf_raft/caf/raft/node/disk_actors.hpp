@@ -2,6 +2,7 @@
 
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
+#include "caf/raft/server/log_condition.hpp"
 #include "caf/raft/storage/log_store.hpp"
 #include "caf/raft/storage/snapshot_store.hpp"
 
@@ -20,7 +21,9 @@ namespace caf::raft {
 /// (docs/internals/storage.md).
 log_actor spawn_log_actor(actor_system& sys, const detail::site& where,
                           std::shared_ptr<storage::log_store> store, logger say,
-                          fatal_handler fatal);
+                          fatal_handler fatal,
+                          std::shared_ptr<log_condition> condition
+                          = std::make_shared<log_condition>());
 
 /// Reads old entries on a thread of its own: for slow followers, for the
 /// applier at startup and for operators who inspect the log. A disk that

@@ -75,11 +75,12 @@ public:
 
   log_actor_state(scheduled_actor* self,
                   std::shared_ptr<storage::log_store> store, logger say,
-                  fatal_handler fatal)
+                  fatal_handler fatal, std::shared_ptr<log_condition> condition)
     : self_(self),
       store_(std::move(store)),
       say_(std::move(say)),
       fatal_(std::move(fatal)),
+      condition_(std::move(condition)),
       // Commits made while the store was opened have no clients to notify.
       newest_commit_(store_->durable_commits()) {
     // The previous release opens this format, so the member can still go back to it.
@@ -115,6 +116,7 @@ public:
     auto term = x.state ? x.state->term : term_t{};
     receipts_.push_back({x.group, x.number, msg.since, term});
     queue_.push_back(std::move(x));
+    condition_->write_waits(now(self_));
     drain_soon();
   }
 
@@ -373,6 +375,7 @@ private:
     auto durable = store_->durable_commits();
     // For each group the time of its first write, and the newest number and term.
     std::map<group_id, receipt> sums;
+    auto before = receipts_.size();
     while (unconfirmed() > 0 && receipts_.front().commit <= durable) {
       auto& x = receipts_.front();
       auto& sum = sums.try_emplace(x.group, x).first->second;
@@ -386,6 +389,8 @@ private:
       }
       receipts_.pop_front();
     }
+    if (receipts_.size() < before)
+      condition_->progressed(!receipts_.empty(), now(self_));
     for (auto& [group, sum] : sums) {
       auto& client = groups_[group];
       client.stored = durability_witness::make(sum.number);
@@ -510,6 +515,7 @@ private:
   }
 
   void tell_space(size_t space, size_t about_to_write = 0) {
+    condition_->is_full = is_full_;
     for (auto& [group, client] : groups_)
       post(self_, client.server, space_report(group, space, about_to_write));
   }
@@ -518,6 +524,7 @@ private:
   std::shared_ptr<storage::log_store> store_;
   logger say_;
   fatal_handler fatal_;
+  std::shared_ptr<log_condition> condition_;
   std::map<group_id, client> groups_;
   std::map<group_id, need> needs_;
   /// The writes that are not committed yet.
@@ -552,9 +559,10 @@ private:
 
 log_actor spawn_log_actor(actor_system& sys, const detail::site& where,
                           std::shared_ptr<storage::log_store> store, logger say,
-                          fatal_handler fatal) {
+                          fatal_handler fatal,
+                          std::shared_ptr<log_condition> condition) {
   return spawn_at<log_actor_state>(sys, where, std::move(store), std::move(say),
-                                   std::move(fatal));
+                                   std::move(fatal), std::move(condition));
 }
 
 } // namespace caf::raft

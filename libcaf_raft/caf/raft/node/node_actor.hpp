@@ -10,6 +10,7 @@
 #include "caf/raft/log.hpp"
 #include "caf/raft/net/transport.hpp"
 #include "caf/raft/node/node_peers.hpp"
+#include "caf/raft/server/log_condition.hpp"
 #include "caf/raft/time.hpp"
 
 #include <algorithm>
@@ -52,6 +53,8 @@ struct node_setup {
   /// The only cluster that this member may join; zero: any.
   cluster_id expected_cluster;
   log_actor disk;
+  /// That of `disk`.
+  std::shared_ptr<log_condition> condition = std::make_shared<log_condition>();
   std::shared_ptr<transport> net;
   logger say;
   uint64_t seed = 0;

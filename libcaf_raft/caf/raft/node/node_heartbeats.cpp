@@ -20,11 +20,15 @@ void node_state::on(node_heartbeat_due) {
   auto time = now(self_);
   for (auto& x : node_heartbeats_.tick(time))
     tell_servers(told_node_heartbeats_[x.id] = x);
+  auto cannot_store = env_.condition->is_full
+                      || env_.condition->waits(time)
+                           > node_heartbeats_.timeout();
+  auto load = cannot_store ? balance::takes_no_groups : led_.size();
   for (auto& [id, peer] : peers_.table())
-    post(self_, peer,
-         send_frame{wire::encode(
-                      node_heartbeat{node_heartbeats_.hears(id), led_.size()}),
-                    lane::urgent});
+    post(
+      self_, peer,
+      send_frame{wire::encode(node_heartbeat{node_heartbeats_.hears(id), load}),
+                 lane::urgent});
   // The node watches the date for all groups that wait for a timer.
   auto origin = std::chrono::system_clock::now() - time.time_since_epoch();
   if (abs(origin - std::exchange(clock_origin_, origin))

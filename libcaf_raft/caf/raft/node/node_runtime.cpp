@@ -80,7 +80,9 @@ node_runtime::node_runtime(actor_system& sys,
       store, std::move(snapshots));
   // An event loop is woken less often than a detached actor (compat/io_turn.hpp).
   auto of_log = where == placement::detached ? start_thread(sys_) : where;
-  node.disk = spawn_log_actor(sys_, of_log, store, node.say, server.fatal);
+  node.condition = server.condition = std::make_shared<log_condition>();
+  node.disk = spawn_log_actor(sys_, of_log, store, node.say, server.fatal,
+                              node.condition);
   server.reader = spawn_at<log_reader_state>(sys_, where, store, server.fatal);
   server.snapshotter = spawn_snapshotter(
     sys_, where, {both, both->second.get()}, node.say, server.fatal);

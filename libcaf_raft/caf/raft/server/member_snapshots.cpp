@@ -79,7 +79,7 @@ bool member_snapshots::begin(role_handoff& first, cluster_id cluster,
     // replaced the log.
     if (auto write = core::install_found(state, head)) {
       env_.say.info("the log is replaced by snapshot " + to_string(head->last));
-      post(self_, env_.disk, store{std::move(*write), now(self_)});
+      env_.store(self_, std::move(*write), now(self_));
       subscriptions.distrust_log(head->last.index);
     }
     state.installing = write_id{};

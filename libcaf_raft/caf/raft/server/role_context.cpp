@@ -95,6 +95,11 @@ void role_context::on(const report_role& msg) {
   if (auto& times = setup_.handoff->log_times; times.count() > 0)
     result.stages.push_back(times.describe("log", "store"));
   result.symptoms.log_waits = writes().waits(now());
+  // The writes of other groups show as well that the disk is stuck.
+  if (auto of_node = env_.condition->waits(now());
+      of_node > cfg().election_timeout)
+    result.symptoms.log_waits
+      = std::max(result.symptoms.log_waits.value_or(of_node), of_node);
   if (own.leader && waiting_commit_
       && waiting_commit_->commit_index == own.commit_index)
     result.symptoms.commit_waits = now() - waiting_commit_->since;
@@ -154,7 +159,7 @@ bool role_context::vote(const request_vote& msg, bool leader_is_alive) {
 void role_context::store(log_write write) {
   auto time = now();
   writes().sent(write.number, size_in_bytes(write.append), time);
-  post(self_, env_.disk, raft::store{std::move(write), time});
+  env_.store(self_, std::move(write), time);
 }
 
 void role_context::note_appended(const appended_command& command,

@@ -37,7 +37,7 @@ void role_host::start(next_tenure next, const snapshot_head_ptr& snapshot,
     if (is_new && env_->initial && !begun.state.log.base().index)
       write.base = log_base{entry_id{}, env_->initial, index_t{}};
     from.writes.sent(write.number, size_in_bytes(write.append), now(self_));
-    post(self_, env_->disk, store{std::move(write), now(self_)});
+    env_->store(self_, std::move(write), now(self_));
   }
   *from.state = std::move(begun.state);
   auto is_repeated = std::exchange(kind_, begun.role) == begun.role;

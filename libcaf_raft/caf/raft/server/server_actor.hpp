@@ -206,6 +206,7 @@ private:
   void read_directory();
   void begin();
   void start_role(next_tenure next);
+  bool reaches_quorum() const;
   uint8_t offered_priority(index_t commit);
   bool may_sleep(const heartbeat& msg) const;
 

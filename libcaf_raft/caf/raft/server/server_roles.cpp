@@ -58,28 +58,32 @@ void server_state::begin() {
     start_role({first, core::role_kind::follower, term});
 }
 
+bool server_state::reaches_quorum() const {
+  auto is_near = [this](server_id id) {
+    return id == env_.me.id || others_.is_connected(id);
+  };
+  return newest_ != nullptr && core::is_quorum(*newest_, is_near);
+}
+
 /// Returns this member's priority if it could be elected and serve clients at
 /// once, and zero otherwise. The leader itself judges its log.
 uint8_t server_state::offered_priority(index_t commit) {
   if (env_.cfg.priority == 0)
     return 0;
-  auto is_near = [this](server_id id) {
-    return id == env_.me.id || others_.is_connected(id);
-  };
   auto is_fit = machine_pace_.keeps_up(applied_index_, commit, now_, env_.cfg)
                 && !machine_watch_.is_stuck() && !shutdown_
-                && disk_space_.problem.empty() && newest_ != nullptr
-                && core::is_quorum(*newest_, is_near);
+                && disk_space_.problem.empty() && reaches_quorum();
   return is_fit ? static_cast<uint8_t>(env_.cfg.priority) : 0;
 }
 
 /// A member that has a priority and cannot offer it yet stays awake, since it offers
-/// that in the answers to heartbeats. So does one whose disk is full, or that cannot
-/// follow the group, which keeps leaderships away from it (`core::succession_of`).
+/// that in the answers to heartbeats. So does one whose disk is full, that cannot
+/// follow the group, or that could not be elected, which keeps leaderships away from it (`core::succession_of`).
 bool server_state::may_sleep(const heartbeat& msg) const {
+  auto is_voter = newest_ != nullptr && core::is_voter(*newest_, env_.me.id);
   return msg.sleeps && others_.has_node_heartbeats(msg.from)
          && msg.own_priority == env_.cfg.priority && disk_space_.problem.empty()
-         && !cannot_apply();
+         && !cannot_apply() && (!is_voter || reaches_quorum());
 }
 
 void server_state::start_role(next_tenure next) {

@@ -4,6 +4,7 @@
 #include "caf/raft/data/member_identity.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 #include "caf/raft/log.hpp"
+#include "caf/raft/server/log_condition.hpp"
 #include "caf/raft/server/message_directory.hpp"
 #include "caf/raft/server/running_election.hpp"
 #include "caf/raft/settings.hpp"
@@ -77,6 +78,8 @@ struct server_setup : catalog_setup {
   /// Shared in the same way.
   std::shared_ptr<message_directory> directory
     = std::make_shared<message_directory>();
+  /// That of `disk`.
+  std::shared_ptr<log_condition> condition = std::make_shared<log_condition>();
   /// The address that this member announces to the leader; empty if it
   /// announces none.
   std::string address;
@@ -93,6 +96,12 @@ struct server_setup : catalog_setup {
   bool awaits_first_state = false;
   /// Keeps later processes from using the directory, for this reason; may be null.
   std::function<void(const std::string&)> bar_directory{};
+
+  /// Sends a write to the log.
+  void store(scheduled_actor* self, log_write write, time_point now) const {
+    condition->write_waits(now);
+    post(self, disk, raft::store{std::move(write), now});
+  }
 
   /// Logs an error with which this member cannot go on, and reports it.
   void fail(const failure& reason) const {
