@@ -199,13 +199,15 @@ TEST_CASE("a new cluster replaces no data, and a failure leaves none") {
   CHECK(!found_cluster(cfg, {{one, make_store()}}));
   cfg.sets_aside = true;
   std::ofstream{directory.path + "/notes"} << "of the operator";
-  auto second = found_cluster(cfg, {{one, make_store()}}).value();
   // Only root can give a directory away.
   auto owner = geteuid() == 0 ? uid_t{65534} : geteuid();
   REQUIRE(chown(directory.path.c_str(), owner, static_cast<gid_t>(-1)) == 0);
+  auto second = found_cluster(cfg, {{one, make_store()}}).value();
   auto aside = *set_aside(directory.path);
-  struct stat info = {};
-  CHECK((stat(aside.c_str(), &info) == 0 && info.st_uid == owner));
+  for (const auto& folder : {second.set_aside, aside}) {
+    struct stat info = {};
+    CHECK((stat(folder.c_str(), &info) == 0 && info.st_uid == owner));
+  }
   CHECK(set_aside(directory.path)->empty());
   CHECK(fs::exists(directory.path + "/notes"));
   CHECK(stopped_member::open(second.set_aside).value()->cluster

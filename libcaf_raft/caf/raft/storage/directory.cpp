@@ -139,6 +139,14 @@ fs::path former_data_in(const std::string& directory) {
   return fs::path{directory} / unfinished_cluster / "former";
 }
 
+/// The owner of a directory must be able to read and remove what root has set aside there.
+void create_for_owner_of(const std::string& directory, const fs::path& folder) {
+  fs::create_directory(folder);
+  if (struct stat info = {};
+      geteuid() == 0 && stat(directory.c_str(), &info) == 0)
+    std::ignore = lchown(folder.c_str(), info.st_uid, info.st_gid);
+}
+
 } // namespace
 
 bool is_open_elsewhere(const std::string& directory) {
@@ -200,7 +208,7 @@ std::string install_unfinished_cluster(const std::string& directory) {
   auto former = former_data_in(directory);
   auto unfinished = former.parent_path();
   finish_setting_aside(directory, before_recovery);
-  fs::create_directory(former);
+  create_for_owner_of(directory, former);
   sync_directory(unfinished);
   move_files(data_files(directory), directory, former);
   move_files({"snapshots"}, unfinished, directory);
@@ -318,12 +326,7 @@ std::string set_aside(const std::string& directory, const aside_folders& to) {
   if (!fs::exists(directory + unfinished_folder)
       && data_files(directory).empty())
     return {};
-  fs::create_directory(directory + unfinished_folder);
-  // The owner of the directory must be able to read and remove what root has set aside.
-  if (struct stat info = {};
-      geteuid() == 0 && stat(directory.c_str(), &info) == 0)
-    std::ignore = lchown((directory + unfinished_folder).c_str(), info.st_uid,
-                         info.st_gid);
+  create_for_owner_of(directory, directory + unfinished_folder);
   sync_directory(directory);
   return folder_in(directory, to, finish_setting_aside(directory, to));
 }
