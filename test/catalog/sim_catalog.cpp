@@ -622,6 +622,21 @@ TEST_CASE_FIXTURE(with_group,
   CHECK(view.nodes.at(0).health == in_catalog::node_health::cannot_store);
 }
 
+TEST_CASE_FIXTURE(with_group,
+                  "a pause of a node is not taken for a stuck disk") {
+  constexpr server_id slow{1};
+  REQUIRE(nodes_of("a").front() == slow);
+  sim.run_for(15s);
+  sim.slow_disk(slow, 200ms);
+  use(2, "a", add{}).value();
+  sim.pause(slow);
+  sim.run_for(11s);
+  sim.resume(slow);
+  for (auto i = 0; i < 30; ++i, sim.run_for(100ms))
+    CHECK(call(4, in_catalog::get_overview{})->nodes.at(0).health
+          != in_catalog::node_health::cannot_store);
+}
+
 TEST_CASE("a handle at a node with a full disk uses the other members") {
   with_group it;
   it.lead_catalog_at_node_5();

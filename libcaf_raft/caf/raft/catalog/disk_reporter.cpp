@@ -16,6 +16,7 @@ task<> disk_reporter::run() {
   // A table with thousands of groups has megabytes.
   constexpr int looks_for_a_fetch = 3;
   uint64_t looks_with_problem = 0;
+  auto seemed_stuck = false;
   for (;;) {
     co_await in_actor::sleep_for(self,
                                  catalog_.node.cfg.catalog.election_timeout);
@@ -24,6 +25,10 @@ task<> disk_reporter::run() {
       continue;
     report_disk report{me.id, me.incarnation, disk_problem_of(*own)};
     auto has_problem = !report.problem.empty();
+    // After a pause of this process, a disk that works seems stuck for a moment.
+    auto seems_stuck = has_problem && own->trouble.empty();
+    if (!std::exchange(seemed_stuck, seems_stuck) && seems_stuck)
+      continue;
     if (has_problem && ++looks_with_problem % looks_for_a_fetch == 0)
       co_await fetch_table(own->members.value);
     // The catalog may have the report of an earlier run.
