@@ -189,17 +189,26 @@ TEST_CASE("no leadership goes to a node that cannot use it") {
 }
 
 TEST_CASE("a drain goes round a node whose disk is full or stuck") {
-  idle_cluster sim{balanced(6)};
-  SUBCASE("full") {
-    sim.fill_disk(three, 0);
-  }
-  SUBCASE("stuck") {
-    sim.stall_disk(three);
-  }
-  sim.ask_each(one, request_kind::command, 1s);
-  sim.run_for(10s);
-  CHECK(drains(sim, one, 1s));
-  CHECK(sim.led_by(2) == 6);
+  for (auto has_priorities : {false, true})
+    for (auto is_full : {false, true}) {
+      CAPTURE(has_priorities);
+      CAPTURE(is_full);
+      auto cfg = balanced(6);
+      cfg.change_settings = [=](server_id id, sim_release, settings& xs) {
+        xs.priority = !has_priorities || id == two ? 0 : id == one ? 2 : 1;
+      };
+      idle_cluster sim{cfg};
+      sim.run_for(20s);
+      is_full ? sim.fill_disk(three, 0) : sim.stall_disk(three);
+      // The other groups go on sleeping.
+      sim.submit(one, group_id{1}, request_kind::command, to_bytes("put a 1"),
+                 1s, [](const outcome&) {});
+      sim.run_for(10s);
+      auto expected = sim.led_by(1) + sim.led_by(2);
+      CHECK(drains(sim, one, 1s));
+      sim.run_for(100ms);
+      CHECK(sim.led_by(2) == expected);
+    }
 }
 
 TEST_CASE("a node that drains leads if it must, and then hands over") {

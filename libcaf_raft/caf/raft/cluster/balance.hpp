@@ -37,6 +37,8 @@ plan_transfers(const std::map<Group, core::succession>& led,
     if (x.voters.empty() || now < x.not_before)
       continue;
     auto to = std::ranges::min(x.voters, {}, load);
+    if (load(to) >= takes_no_groups && !x.last_resort.empty())
+      to = std::ranges::min(x.last_resort, {}, load);
     if (load(to) + 2 <= led.size() - result.size()
         || (drains && load(to) < takes_no_groups)) {
       result[group] = to;

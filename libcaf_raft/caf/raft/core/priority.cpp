@@ -99,8 +99,12 @@ succession succession_of(const leader& self,
     auto is_near = x.progress.match_index() + cfg.max_append_entries
                      >= self.state.commit_index
                    && (drains || !lags);
-    if (!answers || !is_near || x.drains || x.offer.priority < highest
-        || !connected.contains(id) || !is_voter(self.state.members(), id))
+    if (!answers || !is_near || x.drains || !connected.contains(id)
+        || !is_voter(self.state.members(), id))
+      continue;
+    if (drains)
+      result.last_resort.push_back(id);
+    if (x.offer.priority < highest)
       continue;
     if (std::exchange(highest, x.offer.priority) < x.offer.priority)
       result.voters.clear();

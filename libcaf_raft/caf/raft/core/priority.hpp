@@ -74,6 +74,8 @@ server_id preferred_successor(leader& self, priority_backoff& backoff,
 struct succession {
   std::vector<server_id> voters;
   time_point not_before{};
+  /// For a drain, in case the nodes of all `voters` take no groups: the fit voters of any priority.
+  std::vector<server_id> last_resort{};
 
   bool operator==(const succession&) const = default;
 };
