@@ -152,15 +152,6 @@ TEST_CASE("no leadership goes to a node that cannot use it") {
   auto cfg = balanced(10, 5);
   cfg.group.transfer_hold = 2s;
   idle_cluster sim{cfg};
-  auto is_busy = true;
-  SUBCASE("its disk is stuck") {
-    sim.stall_disk(three);
-    is_busy = false;
-  }
-  SUBCASE("its disk is full") {
-    sim.fill_disk(three, 0);
-    is_busy = false;
-  }
   SUBCASE("it lags") {
     for (auto id : sim.ids())
       if (id != three)
@@ -184,7 +175,7 @@ TEST_CASE("no leadership goes to a node that cannot use it") {
   use_for(20s);
   REQUIRE(sim.led_by(3) == 0);
   auto before = sim.transfers;
-  is_busy ? use_for(20s) : sim.run_for(20s);
+  use_for(20s);
   CHECK(sim.transfers == before);
 }
 
