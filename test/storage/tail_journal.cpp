@@ -2,6 +2,8 @@
 
 #include "caf/raft/storage/tail_journal.hpp"
 
+#include "caf/raft/detail/crc32c.hpp"
+#include "caf/raft/storage/records.hpp"
 #include "caf/raft/storage/storage_error.hpp"
 #include "storage/fixture.hpp"
 #include "storage/io.hpp"
@@ -218,6 +220,44 @@ TEST_CASE_FIXTURE(fixture, "a block that was written in part is ignored") {
     patch(place_of(1), was);
     CHECK(found().size() == 1);
   }
+}
+
+TEST_CASE_FIXTURE(fixture,
+                  "later writes never complete a batch that was torn") {
+  constexpr size_t sector = 512;
+  const auto stale = content(7, block - sector);
+  // Each block gets its first sector, or the others, or both, or none.
+  for (uint64_t arrived = 0; arrived < 15; ++arrived) {
+    CAPTURE(arrived);
+    auto taken = 4 * arrived;
+    auto journal = open();
+    journal.restart(taken);
+    journal.write(content(1, capacity + 10));
+    auto whole = read(place_of(taken + 1), 2 * block);
+    for (uint64_t i : {0, 1}) {
+      if ((arrived >> 2 * i & 1) == 0)
+        patch(place_of(taken + 1 + i), bytes_view{blank}.first(sector));
+      if ((arrived >> 2 * i & 2) == 0)
+        patch(place_of(taken + 1 + i) + sector, stale);
+    }
+    auto left = open().recover(taken);
+    REQUIRE(left.batches.empty());
+    // Another batch may have the same bytes there, and be torn the other way.
+    for (uint64_t i : {0, 1})
+      patch(place_of(taken + 1 + i) + sector,
+            bytes_view{whole}.subspan(i * block + sector, block - sector));
+    CHECK(found(left.newest).empty());
+  }
+}
+
+TEST_CASE_FIXTURE(fixture, "a torn block is not taken for a flipped bit") {
+  go_on().write(content(1, 10));
+  // Stale bytes happen to give the checksum that one flipped bit would give.
+  patch(place_of(1) + 512, content(7, 512));
+  auto torn = read(place_of(1), block);
+  patch(place_of(1), view_of(crc32c(0, bytes_view{torn}.subspan(4))));
+  flip(place_of(1) + 41);
+  CHECK(found().empty());
 }
 
 TEST_CASE_FIXTURE(fixture, "damage before the last batch is an error") {

@@ -134,6 +134,13 @@ bool correct_one_bit(journal_block& x) {
   return std::has_single_bit(difference);
 }
 
+/// One in 130,000 torn blocks looks as if it had one flipped bit. Most of these fail here.
+bool ends_with_zeros(const journal_block& x) {
+  return std::ranges::all_of(
+    std::span{x.content}.subspan(std::min<size_t>(x.size, capacity)),
+    [](auto y) { return y == std::byte{0}; });
+}
+
 } // namespace
 
 bytes encode_batch(std::span<const log_write> batch) {
@@ -244,12 +251,14 @@ struct tail_journal::later_blocks {
   found_blocks valid;
   /// The first block of the newest batch that was begun, even if it is unreadable.
   uint64_t begun = 0;
+  /// The newest block that is unreadable. Later writes could happen to complete it.
+  uint64_t torn = 0;
   std::vector<std::string> remarks;
 };
 
 tail_journal::later_blocks tail_journal::read_after(uint64_t taken) const {
   later_blocks result;
-  auto& [found, begun, remarks] = result;
+  auto& [found, begun, torn, remarks] = result;
   auto cached = mode_ == access::write ? file::open(file_.path(), O_RDONLY)
                                        : file{};
   auto& in = mode_ == access::write ? cached : file_;
@@ -261,13 +270,15 @@ tail_journal::later_blocks tail_journal::read_after(uint64_t taken) const {
       throw damage(file_.path() + " is truncated");
     for (auto& x : some) {
       auto is_bad = has_ring(x, ring_) && x.crc != crc_of(x);
-      auto is_valid = !is_bad || correct_one_bit(x);
+      auto is_valid = !is_bad || (correct_one_bit(x) && ends_with_zeros(x));
       if (x.ring == ring_ && x.number > taken && x.number % blocks_ == place
           && x.size <= capacity) {
         if (is_valid)
           found.emplace(x.number, x);
         else if (x.first <= x.number && x.number - x.first < x.count)
           begun = std::max(begun, x.first);
+        if (!is_valid && x.number - taken <= blocks_)
+          torn = std::max(torn, x.number);
         if (is_bad)
           remarks.push_back(fmt::format(
             "block {} of {} {}", x.number, file_.path(),
@@ -282,7 +293,7 @@ tail_journal::later_blocks tail_journal::read_after(uint64_t taken) const {
 }
 
 tail_journal::recovered tail_journal::recover(uint64_t taken) const {
-  auto [found, begun, remarks] = read_after(taken);
+  auto [found, begun, torn, remarks] = read_after(taken);
   recovered result;
   result.remarks = std::move(remarks);
   auto next = taken + 1;
@@ -315,6 +326,7 @@ tail_journal::recovered tail_journal::recover(uint64_t taken) const {
       result.damage = fmt::format(
         "{} is damaged: block {} is erased, and may have had the last writes",
         file_.path(), erased);
+  result.newest = std::max(result.newest, torn);
   if (mode_ == access::write && !result.damage.empty())
     throw damage(result.damage);
   return result;
