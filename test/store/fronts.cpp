@@ -131,3 +131,39 @@ TEST_CASE("locks, watches and lists keep their promises to real clients") {
           "end of a journal repaired", "value repaired"})
       CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
 }
+
+TEST_CASE("patient watchers get all changes while one member stands still") {
+  tally seen;
+  store_cluster cluster{1, {.age = 1000s}, seen};
+  auto& sim = cluster.sim;
+  sim.start_all();
+  REQUIRE(sim.run_until([&] { return !!cluster.truth.newest(); }, 10s));
+  sim_fronts fronts{cluster, size_t{16} << 20};
+  client_list watchers;
+  for (auto i = 0; i < 12; ++i) {
+    watchers.push_back(make_watcher(cluster, fronts, "keys/", 1000h));
+    watchers.back()->calm_down();
+  }
+  cluster.repeat(10ms, [&] {
+    fronts.turn();
+    for (auto& x : watchers)
+      x->turn();
+    return true;
+  });
+  sim.run_for(30s);
+  CHECK(seen["watch ended at a member that stands still"] == 0);
+  auto ids = sim.ids();
+  std::erase(ids, sim.leader());
+  sim.stall_disk(ids.front());
+  auto before = cluster.truth.newest();
+  cluster.ask(sim.leader(), transaction{.success = {put_key{"keys/a", "1"}}});
+  REQUIRE(sim.run_until([&] { return cluster.truth.newest() > before; }, 10s));
+  CHECK(sim.run_until(
+    [&] {
+      return std::ranges::all_of(watchers,
+                                 [](auto& x) { return x->successes > 0; });
+    },
+    120s));
+  CHECK(seen["watch ended at a member that stands still"] > 0);
+  sim.release_disk(ids.front());
+}

@@ -36,6 +36,8 @@ struct server_facts final : user_source {
   std::atomic<bool> has_caught_up = false;
   /// A request has seen the same, perhaps a moment before the store's jobs.
   mutable std::atomic<bool> has_passed_barrier = false;
+  /// How often a call that waits for changes has found this member up to date.
+  mutable std::atomic<uint64_t> proofs_of_following = 0;
   std::atomic<bool> awaits_lease_ages = false;
   /// May be null.
   std::shared_ptr<const token_file> tokens{};

@@ -312,6 +312,17 @@ TEST_CASE_FIXTURE(grpc_fixture, "a member that catches up keeps clients away") {
   }
 }
 
+TEST_CASE_FIXTURE(grpc_fixture, "a call can send its client away") {
+  cfg.open_grpc = [this](const grpc_head&, call_channel& to) {
+    to.send_client_away();
+    return record(to);
+  };
+  auto& stream = client.open();
+  carry();
+  CHECK(client.goaways.size() == 1);
+  CHECK_FALSE(stream.closed);
+}
+
 TEST_CASE_FIXTURE(grpc_fixture, "the end of a connection cancels its calls") {
   cfg.open_grpc = [this](const grpc_head&, call_channel& to) {
     to.count_as(3);

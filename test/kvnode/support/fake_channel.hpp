@@ -147,6 +147,10 @@ public:
     return thread_.server();
   }
 
+  void send_client_away() override {
+    is_sent_away = true;
+  }
+
   // Set by tests.
   bool is_full = false;
   /// Each message sets `is_full`.
@@ -163,6 +167,7 @@ public:
   std::optional<grpc_code> end;
   std::string end_text;
   std::optional<raft::timespan> alarm;
+  bool is_sent_away = false;
 
 private:
   raft::outcome run(const ask_machine& x) {

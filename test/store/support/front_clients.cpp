@@ -240,16 +240,22 @@ private:
 class watching_client final : public front_client {
 public:
   watching_client(store_cluster& cluster, sim_fronts& fronts,
-                  std::string prefix)
+                  std::string prefix, raft::timespan patience)
     : front_client(cluster, fronts),
+      patience_(patience),
       prefix_(std::move(prefix)),
       next_(cluster.truth.newest() + 1) {
     // nop
   }
 
   void turn() override {
-    if (auto process = process_.lock())
+    if (auto process = process_.lock()) {
       has_had_leader_ = has_had_leader_ || process->news.has_leader;
+      auto newest = process->content->present().newest;
+      if (std::exchange(newest_there_, newest) != newest)
+        moved_at_ = cluster_.sim.now();
+      has_stood_still_ |= cluster_.sim.now() - moved_at_ > 7s;
+    }
     front_client::turn();
   }
 
@@ -276,9 +282,11 @@ private:
     create.set_start_revision(number_of(next_));
     create.set_prev_kv(true);
     needs_leader_ = cluster_.draw(3) == 0;
-    is_created_ = has_had_leader_ = false;
+    is_created_ = has_had_leader_ = has_stood_still_ = false;
+    moved_at_ = cluster_.sim.now();
     call<pb::WatchResponse>(needs_leader_ ? led_watch_method : watch_method,
-                            request, up_to(10s), [this](auto& x) { take(x); });
+                            request, up_to(patience_),
+                            [this](auto& x) { take(x); });
     auto process = cluster_.process(at_);
     process_ = process;
     content_ = process ? process->content : nullptr;
@@ -287,9 +295,11 @@ private:
   }
 
   void on_failure() override {
-    if (is_created_ && !needs_leader_ && fronts_.has_ample_memory()
-        && !process_.expired() && cluster_.sim.is_up(at_)
-        && !cluster_.sim.has_ended(at_))
+    cluster_.seen["watch ended at a member that stands still"]
+      += has_stood_still_ ? 1 : 0;
+    if (is_created_ && !needs_leader_ && !has_stood_still_
+        && fronts_.has_ample_memory() && !process_.expired()
+        && cluster_.sim.is_up(at_) && !cluster_.sim.has_ended(at_))
       cluster_.complain("a watch is cut off while memory is free");
   }
 
@@ -348,10 +358,14 @@ private:
     is_over_ = true;
   }
 
+  raft::timespan patience_;
   std::string prefix_;
   std::string end_ = end_of_prefix(prefix_);
   version_t next_;
   // Of the present call.
+  version_t newest_there_;
+  raft::time_point moved_at_;
+  bool has_stood_still_ = false;
   version_t first_;
   bool began_too_early_ = false;
   bool is_created_ = false;
@@ -492,8 +506,10 @@ std::unique_ptr<front_client> make_lister(store_cluster& cluster,
 }
 
 std::unique_ptr<front_client>
-make_watcher(store_cluster& cluster, sim_fronts& fronts, std::string prefix) {
-  return std::make_unique<watching_client>(cluster, fronts, std::move(prefix));
+make_watcher(store_cluster& cluster, sim_fronts& fronts, std::string prefix,
+             raft::timespan patience) {
+  return std::make_unique<watching_client>(cluster, fronts, std::move(prefix),
+                                           patience);
 }
 
 std::unique_ptr<front_client> make_contender(store_cluster& cluster,

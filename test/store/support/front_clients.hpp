@@ -123,8 +123,10 @@ std::unique_ptr<front_client> make_lister(store_cluster& cluster,
 
 /// Watches the keys with a prefix, pauses at times, and resumes after the revision in the
 /// last header.
+/// @param patience It leaves a member after at most this time.
 std::unique_ptr<front_client>
-make_watcher(store_cluster& cluster, sim_fronts& fronts, std::string prefix);
+make_watcher(store_cluster& cluster, sim_fronts& fronts, std::string prefix,
+             raft::timespan patience = std::chrono::seconds(10));
 
 /// Watches the keys below `keys/` by server-sent events, and resumes after the last id.
 std::unique_ptr<front_client> make_event_reader(store_cluster& cluster,

@@ -51,12 +51,12 @@ public:
     messages_.emplace_back(bytes);
     held_bytes_ += sizeof(std::string) + bytes.size();
     if (held_bytes_ > guaranteed_bytes && is_from_stranger() && !take_room())
-      refuse(error_of(start_.facts.doubts_users() ? raft::errc::no_leader
-                                                  : raft::errc::overloaded));
+      give_up(start_.facts.doubts_users() ? raft::errc::no_leader
+                                          : raft::errc::overloaded);
     else if (messages_.size() == 1)
       begin_to_wait();
     else if (held_bytes_ > max_held_bytes)
-      refuse(error_of(raft::errc::overloaded));
+      give_up(raft::errc::overloaded);
   }
 
   bool wants_message() const override {
@@ -85,8 +85,9 @@ public:
       return go_on();
     if (++pauses_ < max_pauses)
       return start_.channel.set_alarm(pause);
-    refuse(start_.facts.has_leader ? error_of(store_error::not_switched)
-                                   : error_of(raft::errc::no_leader));
+    if (!start_.facts.has_leader)
+      return give_up(raft::errc::no_leader);
+    refuse(error_of(store_error::not_switched));
   }
 
   void on_stop() override {
@@ -123,7 +124,7 @@ private:
     start_.channel.ask(raft::request_kind::barrier, {}, {},
                        [this](const raft::outcome& x) {
                          if (x.code != raft::errc::none)
-                           return refuse(error_of(x.code, x.text));
+                           return give_up(x.code, x.text);
                          start_.facts.has_passed_barrier = true;
                          go_on();
                        });
@@ -136,6 +137,14 @@ private:
       real_->on_message(x);
     if (has_all_)
       real_->on_end_of_input();
+  }
+
+  /// Only a client that has asked for a leader expects its streams to end without one.
+  void give_up(raft::errc why, std::string_view reason = {}) {
+    auto may_resume = why == raft::errc::overloaded
+                      || (why == raft::errc::no_leader && !start_.needs_leader);
+    refuse(start_.takes_stream && may_resume ? member_is_behind()
+                                             : error_of(why, reason));
   }
 
   void refuse(const rpc_error& x) {

@@ -143,8 +143,8 @@ private:
       return;
     if (!may({prefix_, end_}, true))
       return fail(error_of(store_error::denied));
-    // The call then ends with the member or the token.
-    start_ticks();
+    // The call then also ends with the member or the token.
+    await_changes();
     if (request_.lease() != 0)
       return join();
     run(grant_lease{.seconds = default_lease_seconds}, [this](auto& x) {
@@ -349,6 +349,7 @@ private:
     if (!start_.is_stream)
       return;
     start_.channel.announce_events();
+    await_changes();
     watch_topic topic{.key = prefix_, .end = end_};
     if (has_leader_)
       topic = {.key = std::string{leaders.front().key}};

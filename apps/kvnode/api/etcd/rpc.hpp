@@ -38,6 +38,10 @@ rpc_error error_of(raft::errc x, std::string_view reason = {});
 /// The error for a token that is not in the file, or no longer.
 rpc_error invalid_token();
 
+/// The error for a stream at a member that is behind. Go's client resumes its watches after
+/// this one, but gives up after `no leader` and `too many requests`.
+rpc_error member_is_behind();
+
 /// Returns an error as the JSON gateway answers it.
 http_answer json_error(const rpc_error& x, bool is_stream);
 
@@ -149,6 +153,10 @@ protected:
 
   void start_ticks();
 
+  /// The same, for a call that waits for changes of the store. To its client, a member that cannot
+  /// follow its leader would look like a quiet store. So the call ends there.
+  void await_changes();
+
   rpc_start start_;
 
 private:
@@ -158,6 +166,7 @@ private:
   bool fail_if_diverged();
   void take_objects(std::string_view body);
   void keep_alarm();
+  void check_following();
   void send(admitted_request request, receiver then);
   void ask_as(const store_rights& client, const store_request& request,
               receiver then, const request_options& how = {});
@@ -173,6 +182,11 @@ private:
   bool has_alarm_ = false;
   bool wants_ticks_ = false;
   int ticks_without_leader_ = 0;
+  bool awaits_changes_ = false;
+  bool awaits_proof_ = false;
+  /// The newest revision and `proofs_of_following`, and for how long they have been the same.
+  std::pair<version_t, uint64_t> signs_of_life_{};
+  int quiet_ticks_ = 0;
 };
 
 void fill_record(pb::KeyValue& to, const key_record& from);

@@ -152,6 +152,11 @@ rpc_error error_of(raft::errc x, std::string_view reason) {
   return result;
 }
 
+rpc_error member_is_behind() {
+  return {grpc_code::unavailable,
+          "this member has not caught up with a leader; try another one"};
+}
+
 std::string_view name_of(grpc_code x) {
   static constexpr std::array names{"OK",
                                     "Canceled",

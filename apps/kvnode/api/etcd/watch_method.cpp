@@ -296,7 +296,7 @@ private:
     auto own = waiting_bytes_.get() + x.bytes;
     if (!may_hold(own))
       return fail({grpc_code::unavailable, "etcdserver: too many requests"});
-    start_ticks();
+    await_changes();
     waiting_bytes_.set(own);
     waiting_.push_back(std::move(x));
     serve_requests(0);

@@ -167,6 +167,12 @@ public:
     // nop
   }
 
+  /// Asks a client of HTTP/2 to use a new connection for further calls, which a proxy may
+  /// give to another member. Its open calls go on.
+  virtual void send_client_away() {
+    // nop
+  }
+
 protected:
   ~call_channel() = default;
 

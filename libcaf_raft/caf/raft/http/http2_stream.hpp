@@ -41,6 +41,10 @@ public:
   /// Ends the stream if its client has stopped within a request, or reads nothing.
   void expire();
 
+  void send_client_away() final {
+    session_.send_away();
+  }
+
   /// If false, nothing was done for the client.
   bool has_begun() const {
     return has_begun_;

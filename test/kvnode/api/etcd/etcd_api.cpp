@@ -347,6 +347,24 @@ TEST_CASE_FIXTURE(api_fixture,
   CHECK(channel->end_text == "etcdserver: no leader");
 }
 
+TEST_CASE_FIXTURE(api_fixture,
+                  "a watch can be resumed after a member could not catch up") {
+  facts->has_caught_up = false;
+  auto end_of = [this](raft::errc barrier, bool needs_leader) {
+    failure = barrier;
+    open("/etcdserverpb.Watch/Watch", needs_leader);
+    deliver(pb::WatchRequest{});
+    channel->settle();
+    CHECK(channel->end == grpc_code::unavailable);
+    return channel->end_text;
+  };
+  auto behind = etcd::member_is_behind().text;
+  CHECK(end_of(raft::errc::overloaded, false) == behind);
+  CHECK(end_of(raft::errc::overloaded, true) == behind);
+  CHECK(end_of(raft::errc::no_leader, false) == behind);
+  CHECK(end_of(raft::errc::no_leader, true) == "etcdserver: no leader");
+}
+
 TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
   require_tokens({{"all", token_role::write}});
   open("/etcdserverpb.Auth/Authenticate");

@@ -25,7 +25,7 @@ struct lock_fixture : testing::waiting_fixture {
     auto& x = connect();
     x.served = open({.channel = x.channel,
                      .facts = facts,
-                     .is_stream = open == open_observe,
+                     .is_stream = open == open_observe || open == open_watch,
                      .prefix = std::move(prefix),
                      .needs_store = true});
     x.served->on_message(request.SerializeAsString());
@@ -219,4 +219,44 @@ TEST_CASE_FIXTURE(lock_fixture, "observers see each leader and each value") {
   for (size_t i = 0; i < observer.channel.sent.size(); ++i)
     values += answer<pb::LeaderResponse>(observer, i).kv().value();
   CHECK(values == "1234");
+}
+
+TEST_CASE_FIXTURE(lock_fixture,
+                  "calls that wait end at a member that stands still") {
+  facts.has_leader = true;
+  ask(open_lock, name(10));
+  pb::WatchRequest watch;
+  watch.mutable_create_request()->set_key("a");
+  std::vector all{&ask(open_lock, name(11)), &ask(open_campaign, name(12)),
+                  &ask(open_observe, name()), &ask(open_watch, watch)};
+  auto failure = raft::errc::overloaded;
+  auto makes_progress = false;
+  auto ends = false;
+  SUBCASE("its barriers fail") {
+    ends = true;
+  }
+  SUBCASE("but not in a quiet store") {
+    failure = raft::errc::none;
+  }
+  SUBCASE("nor while it is only slow") {
+    makes_progress = true;
+  }
+  SUBCASE("nor without a leader") {
+    facts.has_leader = false;
+  }
+  for (auto tick = 0; tick < 40; ++tick) {
+    if (makes_progress)
+      put("other");
+    for (auto* x : all) {
+      x->channel.failure = failure;
+      CHECK((!x->channel.end || tick >= 15));
+      if (!x->channel.end)
+        x->served->on_alarm();
+      settle();
+    }
+  }
+  for (auto* x : all) {
+    CHECK(x->channel.end_text == (ends ? member_is_behind().text : ""));
+    CHECK(x->channel.is_sent_away == ends);
+  }
 }
