@@ -202,12 +202,19 @@ TEST_CASE("a new cluster replaces no data, and a failure leaves none") {
   // Only root can give a directory away.
   auto owner = geteuid() == 0 ? uid_t{65534} : geteuid();
   REQUIRE(chown(directory.path.c_str(), owner, static_cast<gid_t>(-1)) == 0);
+  // The owner must not get other files by linking to them.
+  fs::remove(directory.path + "/LOCK");
+  fs::create_symlink("notes", directory.path + "/LOCK");
   auto second = found_cluster(cfg, {{one, make_store()}}).value();
   auto aside = *set_aside(directory.path);
-  for (const auto& folder : {second.set_aside, aside}) {
+  auto owner_of = [](const std::string& path) {
     struct stat info = {};
-    CHECK((stat(folder.c_str(), &info) == 0 && info.st_uid == owner));
-  }
+    REQUIRE(stat(path.c_str(), &info) == 0);
+    return info.st_uid;
+  };
+  for (const auto& x : {second.set_aside, aside, aside + "/log/data.mdb"})
+    CHECK(owner_of(x) == owner);
+  CHECK(owner_of(directory.path + "/notes") == geteuid());
   CHECK(set_aside(directory.path)->empty());
   CHECK(fs::exists(directory.path + "/notes"));
   CHECK(stopped_member::open(second.set_aside).value()->cluster

@@ -104,6 +104,10 @@ TEST_CASE("a directory that cannot be created is an error with a reason") {
   CHECK(why_no_directory("").code == errc::invalid_argument);
   { file::open(tmp / "file", O_CREAT | O_RDWR); }
   CHECK(why_no_directory(tmp / "file").text.starts_with("cannot create it"));
+  fs::create_directory_symlink("unmounted", tmp / "link");
+  for (const auto* x : {"link", "link/", "link/data"})
+    CHECK(why_no_directory(tmp / x).text.find("link is a link to nothing")
+          != std::string::npos);
 }
 
 TEST_CASE("a directory without write permission is an error that says so") {

@@ -35,7 +35,9 @@ can be set by the KVNODE_* variables.
 
 void make_data_dir(const flag_set& flags) {
   namespace fs = std::filesystem;
-  if (fs::create_directories(data_dir_of(flags)))
+  // The start of the member explains a failure.
+  std::error_code ignored;
+  if (fs::create_directories(data_dir_of(flags), ignored))
     fs::permissions(data_dir_of(flags), fs::perms::owner_all);
 }
 

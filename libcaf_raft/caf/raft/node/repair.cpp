@@ -95,9 +95,7 @@ result_of<uint64_t> repair_directory(const node_settings& cfg,
     for (auto* name : {"log", "journal", "snapshots", in_machine::state_folder})
       if (auto x = std::filesystem::path{path} / name;
           is_symlink(x) && !exists(x))
-        throw storage::unusable(x.string()
-                                + " is a link to nothing. Mount its disk, or "
-                                  "remove the link if that disk is lost");
+        throw storage::link_to_nothing(x);
     storage::settle_unfinished_cluster(path);
     if (storage::has_unfinished_cluster(path))
       throw storage::unusable(

@@ -15,8 +15,6 @@
 #include <filesystem>
 #include <random>
 #include <set>
-#include <sys/stat.h>
-#include <unistd.h>
 
 // Dereferencing a failure throws it, and `storage::guarded` returns it again.
 
@@ -67,16 +65,6 @@ void write_directory(const path& where, const first_member& cfg,
     storage::keep_types(where, x.group, x.machine->describe_types(), false,
                         groups.front().group)
       .value();
-}
-
-/// If root has written the files, the member's user could not read them.
-void give_to_owner_of(const path& directory, const path& files) {
-  struct stat info = {};
-  if (geteuid() != 0 || stat(directory.c_str(), &info) != 0)
-    return;
-  for (auto& x : std::filesystem::recursive_directory_iterator{files})
-    std::ignore = chown(x.path().c_str(), info.st_uid, info.st_gid);
-  std::ignore = chown((directory / "LOCK").c_str(), info.st_uid, info.st_gid);
 }
 
 std::string doubts_among(const std::vector<first_state>& states) {
@@ -161,7 +149,11 @@ found_cluster_as(cluster_id id, const first_member& cfg,
     result.in_doubt = doubts_among(groups);
     if (cfg.on_written)
       cfg.on_written(unfinished);
-    give_to_owner_of(directory, unfinished);
+    for (auto& x : std::filesystem::recursive_directory_iterator{unfinished})
+      storage::give_to_owner_of(directory, x.path());
+    storage::give_to_owner_of(directory, directory / "LOCK");
+    // After a crash, the member finishes the installation.
+    storage::give_to_owner_of(directory, unfinished);
     result.set_aside = storage::install_unfinished_cluster(directory);
     locked.make_durable();
     return result;

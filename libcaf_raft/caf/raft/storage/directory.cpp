@@ -39,6 +39,10 @@ fs::path create(const std::string& path) {
     throw storage_error{{errc::invalid_argument, "the path is empty"}};
   if (fs::create_directories(path, code))
     fs::permissions(path, fs::perms::owner_all, code);
+  std::error_code ignored;
+  for (fs::path x = path; code && x.has_relative_path(); x = x.parent_path())
+    if (is_symlink(x, ignored) && !exists(x, ignored))
+      throw link_to_nothing(x);
   check_code(code, "cannot create it");
   auto result = fs::canonical(path, code);
   check_code(code, "cannot resolve its path");
@@ -139,15 +143,19 @@ fs::path former_data_in(const std::string& directory) {
   return fs::path{directory} / unfinished_cluster / "former";
 }
 
-/// The owner of a directory must be able to read and remove what root has set aside there.
-void create_for_owner_of(const std::string& directory, const fs::path& folder) {
-  fs::create_directory(folder);
-  if (struct stat info = {};
-      geteuid() == 0 && stat(directory.c_str(), &info) == 0)
-    std::ignore = lchown(folder.c_str(), info.st_uid, info.st_gid);
+} // namespace
+
+storage_error link_to_nothing(const std::string& path) {
+  return unusable(path
+                  + " is a link to nothing. Mount its disk, or remove the link "
+                    "if that disk is lost");
 }
 
-} // namespace
+void give_to_owner_of(const std::string& directory, const std::string& path) {
+  if (struct stat info = {};
+      geteuid() == 0 && stat(directory.c_str(), &info) == 0)
+    std::ignore = lchown(path.c_str(), info.st_uid, info.st_gid);
+}
 
 bool is_open_elsewhere(const std::string& directory) {
   return lock_directory(file::open(directory, O_RDONLY | O_DIRECTORY),
@@ -208,7 +216,8 @@ std::string install_unfinished_cluster(const std::string& directory) {
   auto former = former_data_in(directory);
   auto unfinished = former.parent_path();
   finish_setting_aside(directory, before_recovery);
-  create_for_owner_of(directory, former);
+  fs::create_directory(former);
+  give_to_owner_of(directory, former);
   sync_directory(unfinished);
   move_files(data_files(directory), directory, former);
   move_files({"snapshots"}, unfinished, directory);
@@ -317,7 +326,17 @@ std::set<group_id> half_dropped_groups(const std::string& directory) {
 void move_files(const std::vector<std::string>& names, const std::string& from,
                 const std::string& to) {
   for (auto& x : names)
-    give_name(fs::path{from} / x, fs::path{to} / x);
+    try {
+      give_name(fs::path{from} / x, fs::path{to} / x);
+    } catch (const storage_error& ex) {
+      if (ex.code() != EXDEV && ex.code() != EBUSY)
+        throw;
+      throw unusable(
+        "cannot move " + (fs::path{from} / x).string()
+        + ", which is a mount point or comes from a lower layer of overlayfs. "
+          "Copy the whole directory to one plain file system, and use the "
+          "copy");
+    }
   sync_directory(to);
   sync_directory(from);
 }
@@ -326,7 +345,8 @@ std::string set_aside(const std::string& directory, const aside_folders& to) {
   if (!fs::exists(directory + unfinished_folder)
       && data_files(directory).empty())
     return {};
-  create_for_owner_of(directory, directory + unfinished_folder);
+  fs::create_directory(directory + unfinished_folder);
+  give_to_owner_of(directory, directory + unfinished_folder);
   sync_directory(directory);
   return folder_in(directory, to, finish_setting_aside(directory, to));
 }

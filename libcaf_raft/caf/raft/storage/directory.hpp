@@ -2,6 +2,7 @@
 
 #include "caf/raft/error.hpp"
 #include "caf/raft/storage/file.hpp"
+#include "caf/raft/storage/storage_error.hpp"
 #include "caf/raft/types.hpp"
 
 #include <cstdint>
@@ -48,6 +49,13 @@ private:
 /// Whether a `directory` exists for this path, in any process. People remove lock files, so
 /// this does not depend on the file `LOCK`. Throws.
 bool is_open_elsewhere(const std::string& directory);
+
+/// Returns the refusal of a link whose target is missing.
+storage_error link_to_nothing(const std::string& path);
+
+/// If this process is root, gives a file or a folder to the owner of the directory, whose member
+/// could not use it otherwise. Does not follow a link, since that owner may have made it.
+void give_to_owner_of(const std::string& directory, const std::string& path);
 
 /// Moves files to another directory, in this order. Durable when this returns. Throws.
 void move_files(const std::vector<std::string>& names, const std::string& from,
