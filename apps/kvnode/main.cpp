@@ -17,6 +17,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -69,6 +70,15 @@ options options_of(const argument_list& args, const environment& variables) {
                          variables);
 }
 
+/// A member must stay with one directory, even if a link to it is changed.
+std::string without_links(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  auto given = (fs::absolute(path, error) / "").lexically_normal();
+  auto real = fs::weakly_canonical(fs::absolute(path, error), error);
+  return error || real / "" == given ? path : real.string();
+}
+
 int run(const argument_list& args, const sigset_t& signals) {
   for (auto& x : commands)
     if (!args.empty() && args.front() == x.name) {
@@ -83,6 +93,7 @@ int run(const argument_list& args, const sigset_t& signals) {
   stop_timer timer{signals};
   environment variables = [](const char* name) { return std::getenv(name); };
   auto opts = options_of(args, variables);
+  opts.node.data_dir = without_links(opts.node.data_dir);
   set_log_style({opts.format, opts.node.id});
   for (const auto& x : unknown_variables(variable_names()))
     tell(STDERR_FILENO, raft::log_level::warning,

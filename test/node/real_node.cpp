@@ -476,11 +476,16 @@ TEST_CASE_FIXTURE(
   CHECK(started.error().text.find("has not finished") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(node_fixture, "a node keeps its directory after a chdir") {
+TEST_CASE_FIXTURE(
+  node_fixture,
+  "a node keeps its directory after a chdir, or a change of a link") {
   auto before = fs::current_path();
   fs::current_path(path);
-  settings.data_dir = "data";
+  fs::create_directory("data");
+  fs::create_directory_symlink("data", "link");
+  settings.data_dir = "link";
   auto self = start();
+  fs::remove("link");
   fs::current_path(before);
   auto group = spawn(*self, 1);
   REQUIRE(group);

@@ -83,10 +83,12 @@ void store_two_values(cluster& servers) {
 }
 
 /// Returns the exit status and the output of kvnode.
-std::pair<int, std::string> offline_command(std::vector<std::string> args) {
+std::pair<int, std::string>
+offline_command(std::vector<std::string> args,
+                std::vector<std::string> environment = {}) {
   temporary_directory home;
   args.insert(args.begin(), KVNODE_PATH);
-  command run{args, {}, {}, home.path() + "/out"};
+  command run{args, std::move(environment), {}, home.path() + "/out"};
   auto end = process{run}.wait(seconds(60));
   return {end.value().code.value_or(-1), contents_of(run.log)};
 }
@@ -267,6 +269,51 @@ TEST_CASE("a member that has the only copy serves all but the damaged value") {
   CHECK(mentions(client.get("/explain").body, "values_damaged"));
   write_until_done(servers, "a", "new");
   CHECK(client.get("/kv").status == 200);
+}
+
+TEST_CASE("errors of a disk that pass are neither fatal nor damage") {
+  cluster servers{{.faulty_disks = true, .args = value_options()}};
+  auto& disk = servers.disk(1);
+  disk.set(DISK_INTERRUPTS);
+  store_two_values(servers);
+  CHECK(servers.stop(1).code == 0);
+  servers.kill_all();
+  CHECK(disk.met() > 0);
+  disk.set(DISK_IS_STALE);
+  auto directory = servers.data_dir(1);
+  for (auto& args :
+       std::vector<std::vector<std::string>>{{"log", "verify", directory},
+                                             {"export", directory},
+                                             {"recover", directory, "--yes"}}) {
+    auto [status, text] = offline_command(args, disk.environment());
+    CAPTURE(text);
+    CHECK(status == 1);
+    CHECK(mentions(text, "Stale file handle"));
+    CHECK(!mentions(text, "is damaged"));
+  }
+  CHECK(offline_command({"log", "verify", directory}).first == 0);
+}
+
+TEST_CASE("a member stays with its directory if a link to it is changed") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  temporary_directory first;
+  temporary_directory second;
+  auto point_to = [&](const temporary_directory& x) {
+    fs::remove(servers.data_dir(1));
+    fs::create_directory_symlink(x.path(), servers.data_dir(1));
+  };
+  point_to(first);
+  servers.start(1);
+  servers.await_leader();
+  point_to(second);
+  write_until_done(servers, "a", "precious");
+  checkpoint_all(servers);
+  CHECK(servers.client(1).get("/health").status == 200);
+  CHECK(servers.stop(1).code == 0);
+  CHECK(fs::is_empty(second.path()));
+  point_to(first);
+  servers.start(1);
+  CHECK(read_until_answered(servers, 1, "a").body == "precious");
 }
 
 TEST_CASE("one damaged value makes a member check all others") {

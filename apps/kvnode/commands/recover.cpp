@@ -139,9 +139,7 @@ raft::result_of<raft::done> check_trial(const raft::group_actor& group,
 
 int try_recovery(replayed_store& store, new_cluster_settings cfg) {
   namespace fs = std::filesystem;
-  cfg.data_dir = fs::temp_directory_path() / "kvnode-dry-run-XXXXXX";
-  if (mkdtemp(cfg.data_dir.data()) == nullptr)
-    return complain("cannot create " + cfg.data_dir + ". Set TMPDIR");
+  cfg.data_dir = make_trial_directory();
   cfg.id = raft::server_id{1};
   cfg.members = {raft::offline::trial_address};
   cfg.skipped = {};

@@ -3,6 +3,7 @@
 #include "kvnode/offline/restored_start.hpp"
 #include "kvnode/process/origin_note.hpp"
 #include "kvnode/text.hpp"
+#include "kvnode/values/value_disk.hpp"
 
 #include <caf/raft/offline/found_cluster.hpp>
 #include <caf/raft/offline/stopped_member.hpp>
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <filesystem>
 #include <random>
 #include <stdexcept>
@@ -156,6 +158,15 @@ raft::result_of<version_t> first_revision(const replayed_store& from,
   if (!first)
     return first.error();
   return first->index;
+}
+
+std::string make_trial_directory() {
+  auto folder = temporary_folder();
+  auto result = folder + "/kvnode-dry-run-XXXXXX";
+  if (mkdtemp(result.data()) == nullptr)
+    throw std::runtime_error{"cannot create a directory in " + folder
+                             + ". Set TMPDIR"};
+  return result;
 }
 
 raft::result_of<new_cluster> create_cluster(replayed_store& from,

@@ -71,6 +71,9 @@ std::string how_to_start(const new_cluster_settings& cfg,
 raft::result_of<version_t> first_revision(const replayed_store& from,
                                           const new_cluster_settings& cfg);
 
+/// Creates an empty directory for a dry run, and returns its path. Throws.
+std::string make_trial_directory();
+
 /// Writes the first directory of a cluster with a new identity and the keys of `from`.
 /// After a failure or a crash, no member can start with a part of the result.
 ///

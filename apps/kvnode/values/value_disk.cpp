@@ -93,7 +93,7 @@ std::vector<uint64_t> list_values(const std::string& data_dir) {
 
 using cut_counter = std::shared_ptr<std::atomic<uint64_t>>;
 
-class real_file final : public value_file {
+class real_file : public value_file {
 public:
   /// @param cuts Counts each time that it is shortened. Null: it need not be durable, nor have a name.
   real_file(uint64_t its_number, std::string path, int fd, cut_counter cuts)
@@ -126,6 +126,10 @@ public:
       iovec part{to.data(), to.size()};
       auto n = preadv2(file_.fd, &part, 1, static_cast<off_t>(offset),
                        from == source::cache ? RWF_NOWAIT : 0);
+      if (n < 0 && errno == EINTR)
+        continue;
+      if (n < 0 && from != source::cache)
+        on_read_error(errno);
       if (n <= 0)
         return false;
       offset += static_cast<uint64_t>(n);
@@ -145,6 +149,8 @@ public:
     for (auto rest = from; !rest.empty();) {
       auto n = pwrite(file_.fd, rest.data(), rest.size(),
                       static_cast<off_t>(offset + from.size() - rest.size()));
+      if (n < 0 && errno == EINTR)
+        continue;
       if (n < 0)
         throw_errno("cannot write " + path_);
       rest = rest.subspan(static_cast<size_t>(n));
@@ -187,6 +193,11 @@ public:
   }
 
 private:
+  /// A member repairs what it cannot read, whatever the reason is.
+  virtual void on_read_error(int) const {
+    // nop
+  }
+
   bool was_put_back() const {
     std::unique_lock guard{damage_mutex_};
     auto [offset, value] = last_damage_;
@@ -248,6 +259,23 @@ private:
   uint64_t first_size_;
   mutable std::atomic<uint64_t> least_size_;
   mutable std::atomic<bool> is_cut_ = false;
+};
+
+/// Tools must not call values damaged, or leave them out, because of an error that may pass.
+class file_of_stopped_member final : public real_file {
+public:
+  file_of_stopped_member(uint64_t its_number, const std::string& path)
+    : real_file(its_number, path, open_or_throw(path, O_RDONLY), nullptr) {
+    // nop
+  }
+
+private:
+  void on_read_error(int code) const override {
+    // A bad sector, or damage that the file system has found.
+    if (code != EIO && code != EBADMSG && code != EUCLEAN && code != EILSEQ)
+      throw std::system_error{code, std::generic_category(),
+                              "cannot read " + name()};
+  }
 };
 
 class disk_of_member final : public value_disk {
@@ -355,10 +383,10 @@ public:
 
   value_file_ptr open(uint64_t number) override {
     auto path = path_of_values(data_dir_, number);
+    if (fs::exists(path))
+      return std::make_shared<file_of_stopped_member>(number, path);
     // All values of a missing file count as damaged.
-    return std::make_shared<real_file>(
-      number, path, fs::exists(path) ? open_or_throw(path, O_RDONLY) : -1,
-      nullptr);
+    return std::make_shared<real_file>(number, path, -1, nullptr);
   }
 
   value_file_ptr create(uint64_t number) override {
@@ -383,13 +411,8 @@ public:
 
 private:
   std::string folder_for_new_files() const {
-    if (scratch_.empty()) {
-      // /tmp is often in memory.
-      const auto* chosen = std::getenv("TMPDIR");
-      if (chosen != nullptr && *chosen != '\0')
-        return chosen;
-      return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
-    }
+    if (scratch_.empty())
+      return temporary_folder();
     auto result = fs::absolute(scratch_);
     while (!fs::is_directory(result) && result.has_relative_path())
       result = result.parent_path();
@@ -410,6 +433,14 @@ std::unique_ptr<value_disk> scratch_disk(std::string scratch,
                                          std::string data_dir) {
   return std::make_unique<disk_for_scratch>(std::move(scratch),
                                             std::move(data_dir));
+}
+
+std::string temporary_folder() {
+  const auto* chosen = std::getenv("TMPDIR");
+  if (chosen != nullptr && *chosen != '\0')
+    return chosen;
+  // /tmp is often in memory.
+  return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
 }
 
 std::string values_folder_in(const std::string& data_dir) {

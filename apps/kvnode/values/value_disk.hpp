@@ -41,6 +41,7 @@ public:
   virtual uint64_t size() const = 0;
 
   /// @returns False unless it has filled all of `to`.
+  /// @throws std::system_error only in the directory of a stopped member, if the error is no damage.
   virtual bool read(uint64_t offset, std::span<std::byte> to,
                     source from) const = 0;
 
@@ -103,10 +104,13 @@ std::unique_ptr<value_disk> member_disk(std::string data_dir);
 
 /// Returns a disk for a store outside of a member. New files have no name.
 /// @param scratch  A directory on the file system for them. If it is missing, the nearest one
-///                 above it counts; if it is empty, `TMPDIR` or else /var/tmp.
+///                 above it counts; if it is empty, `temporary_folder`.
 /// @param data_dir A stopped member whose files can be opened for reading; may be empty.
 std::unique_ptr<value_disk> scratch_disk(std::string scratch = {},
                                          std::string data_dir = {});
+
+/// Returns the place for large temporary files: `TMPDIR`, or else /var/tmp.
+std::string temporary_folder();
 
 /// Returns the folder with the values of a member.
 std::string values_folder_in(const std::string& data_dir);

@@ -40,6 +40,7 @@ static struct known_file files[MAX_FILES];
 static int file_count;
 
 static ssize_t (*next_pwrite)(int, const void*, size_t, off_t);
+static ssize_t (*next_preadv2)(int, const struct iovec*, int, off_t, int);
 static ssize_t (*next_writev)(int, const struct iovec*, int);
 static ssize_t (*next_write)(int, const void*, size_t);
 static int (*next_fdatasync)(int);
@@ -50,6 +51,7 @@ __attribute__((constructor)) static void set_up(void) {
   const char* path = getenv("CAF_RAFT_DISK_CONTROL");
   /* ISO C cannot convert to function pointers; POSIX recommends this form. */
   *(void**) &next_pwrite = dlsym(RTLD_NEXT, "pwrite");
+  *(void**) &next_preadv2 = dlsym(RTLD_NEXT, "preadv2");
   *(void**) &next_writev = dlsym(RTLD_NEXT, "writev");
   *(void**) &next_write = dlsym(RTLD_NEXT, "write");
   *(void**) &next_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
@@ -234,6 +236,10 @@ static int before_write(int fd, off_t offset, size_t bytes) {
     return ENOSPC;
   if (meets(DISK_WRITE_FAILS))
     return EIO;
+  static _Thread_local int was_interrupted;
+  was_interrupted = !was_interrupted && meets(DISK_INTERRUPTS);
+  if (was_interrupted)
+    return EINTR;
   if (is_durable(fd)) {
     wait_while_it_hangs();
     __atomic_fetch_add(&control->syncs, 1, __ATOMIC_SEQ_CST);
@@ -255,6 +261,14 @@ ssize_t pwrite(int fd, const void* data, size_t bytes, off_t offset) {
   pthread_mutex_unlock(&mutex);
   errno = error;
   return result;
+}
+
+ssize_t preadv2(int fd, const struct iovec* parts, int count, off_t offset,
+                int flags) {
+  if (control == NULL || !meets(DISK_IS_STALE))
+    return next_preadv2(fd, parts, count, offset, flags);
+  errno = ESTALE;
+  return -1;
 }
 
 ssize_t pwrite64(int fd, const void* data, size_t bytes, off_t offset) {

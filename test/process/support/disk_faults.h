@@ -20,6 +20,10 @@ enum disk_fault {
   DISK_SYNC_FAILS = 3,
   /* fsync, fdatasync and synchronous writes block while this is set. */
   DISK_HANGS = 4,
+  /* The first attempt of each write fails with EINTR. */
+  DISK_INTERRUPTS = 5,
+  /* preadv2 fails with ESTALE, as on NFS. */
+  DISK_IS_STALE = 6,
 };
 
 struct disk_control {

@@ -85,6 +85,9 @@ result_of<done> detail::tidy(node_settings& cfg) {
   cfg.data_dir = std::filesystem::absolute(cfg.data_dir, code).string();
   if (code)
     return bad("cannot find the working directory: " + code.message());
+  // So may a link. The store reports a path that cannot be resolved.
+  if (auto real = std::filesystem::weakly_canonical(cfg.data_dir, code); !code)
+    cfg.data_dir = real.string();
   if (cfg.journal_bytes != 0 && cfg.journal_bytes < min_journal_bytes)
     return bad(fmt::format("a journal of {} bytes is too small. Expected at "
                            "least 256 KiB, or 0 for none",
