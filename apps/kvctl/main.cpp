@@ -5,6 +5,7 @@
 #include "kvctl/system/input.hpp"
 #include "kvctl/text/encoding.hpp"
 
+#include "kvnode/first_process.hpp"
 #include "kvnode/standard_streams.hpp"
 #include "kvnode/text.hpp"
 
@@ -150,6 +151,7 @@ command_result run(const std::vector<std::string>& args) {
 
 int main(int argc, char** argv) {
   kvnode::reserve_standard_streams();
+  kvnode::let_signals_end_first_process();
   // The exit status must tell the outcome even if stdout is closed.
   std::signal(SIGPIPE, SIG_IGN);
   command_result end;

@@ -1,5 +1,6 @@
 #include "kvnode/commands/as_etcd.hpp"
 #include "kvnode/commands/commands.hpp"
+#include "kvnode/first_process.hpp"
 #include "kvnode/options/cli.hpp"
 #include "kvnode/process/log_output.hpp"
 #include "kvnode/process/rebuild.hpp"
@@ -110,6 +111,7 @@ int run(const argument_list& args, const sigset_t& signals) {
 
 int main(int argc, char** argv) {
   kvnode::reserve_standard_streams();
+  let_signals_end_first_process();
   // With glibc's allocator (CAF_RAFT_ALLOCATOR): memory is often freed by
   // another thread than the one that allocated it, so an arena for each thread
   // is of no use, and all but the first are slow to grow.

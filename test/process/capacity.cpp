@@ -15,14 +15,6 @@ using namespace harness;
 
 namespace {
 
-#if defined(__SANITIZE_ADDRESS__)
-constexpr bool has_sanitizer = true;
-#elif defined(__has_feature)
-constexpr bool has_sanitizer = __has_feature(address_sanitizer);
-#else
-constexpr bool has_sanitizer = false;
-#endif
-
 bool contains(const std::string& text, std::string_view part) {
   return text.find(part) != text.npos;
 }

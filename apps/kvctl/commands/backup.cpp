@@ -139,7 +139,7 @@ command_result verify_backup(const std::string& path, const options& opts,
                              const environment& env) {
   auto is_file = path != "-";
   try {
-    auto about = backup_file::read(is_file ? path : "/dev/stdin", nullptr);
+    auto about = backup_file::read(path, nullptr);
     return print_read(env, backup_text(about, opts.json));
   } catch (const backup_file::unreadable& ex) {
     if (opts.json)

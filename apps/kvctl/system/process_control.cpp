@@ -79,6 +79,16 @@ void add_descendants(pid_t of, const std::vector<pid_t>& others,
   }
 }
 
+/// Returns none if /proc is missing, or has the ids of another namespace.
+std::vector<pid_t> own_descendants(const std::vector<pid_t>& others) {
+  std::vector<pid_t> result;
+  std::error_code error;
+  if (std::filesystem::read_symlink("/proc/self", error)
+      == std::to_string(getpid()))
+    add_descendants(getpid(), others, result);
+  return result;
+}
+
 /// Starts a process that kills a group as soon as kvctl is gone, even after SIGKILL.
 /// @returns Its id; negative if there is none.
 pid_t start_guard(pid_t group) {
@@ -117,7 +127,7 @@ public:
     pthread_sigmask(SIG_BLOCK, &awaited_, &former_);
     // The orphans of the command become our children.
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    add_descendants(getpid(), {}, inherited_);
+    inherited_ = own_descendants({});
   }
 
   int start(std::vector<std::string> command,
@@ -169,10 +179,11 @@ public:
     if (!status_)
       return {};
     if (auto left = processes(); is_interrupted_ && !left.empty()) {
+      auto name = left.front() > 0 ? "process " + std::to_string(left.front())
+                                   : "a process";
       has_told_ = has_told_
                   || try_to_say(
-                    "the command has ended, but process "
-                    + std::to_string(left.front())
+                    "the command has ended, but " + name
                     + " of it still runs; the lock is held until that ends");
       return {};
     }
@@ -221,13 +232,16 @@ private:
       ::kill(-child_, signal);
   }
 
-  /// Returns the command and all that it has started, as far as they still exist.
+  /// Returns the command and all that it has started, as far as they still exist. Without
+  /// /proc, that is the command's group, as a negative id, or else only the command.
   std::vector<pid_t> processes() const {
-    std::vector<pid_t> result;
-    add_descendants(getpid(), inherited_, result);
+    auto result = own_descendants(inherited_);
     std::erase(result, guard_);
-    // There may be no /proc.
-    if (result.empty() && child_ != 0 && !status_)
+    if (!result.empty() || child_ == 0)
+      return result;
+    if (has_group_ && ::kill(-child_, 0) == 0)
+      result.push_back(-child_);
+    else if (!status_)
       result.push_back(child_);
     return result;
   }

@@ -10,6 +10,7 @@
 #include <caf/raft/support/watched_files.hpp>
 
 #include <fcntl.h>
+#include <sys/auxv.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -65,6 +66,13 @@ std::vector<char*> pointers_to(std::vector<std::string>& xs) {
     result.push_back(x.data());
   result.push_back(nullptr);
   return result;
+}
+
+std::string own_program() {
+  std::error_code error;
+  auto result = std::filesystem::read_symlink("/proc/self/exe", error);
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel gives the path as a number.
+  return error ? reinterpret_cast<const char*>(getauxval(AT_EXECFN)) : result;
 }
 
 /// Executes kvnode again in this process, so that a service manager or a shell
@@ -135,12 +143,11 @@ void prepare_rebuild(const raft::node_settings& node,
                      const std::vector<std::string>& args,
                      const std::string& piped_config) {
   auto& plan = plan_of_restart();
-  std::error_code ignored;
   if (!node.repair)
     refuse_diverged(node.data_dir);
   plan.directory = node.data_dir;
   plan.repairs = node.repair;
-  plan.program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  plan.program = own_program();
   plan.piped_config = piped_config;
   plan.args = args;
   plan.args.insert(plan.args.begin(), program_invocation_name);

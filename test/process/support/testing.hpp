@@ -15,6 +15,14 @@
 
 namespace harness {
 
+#if defined(__SANITIZE_ADDRESS__)
+inline constexpr bool has_sanitizer = true;
+#elif defined(__has_feature)
+inline constexpr bool has_sanitizer = __has_feature(address_sanitizer);
+#else
+inline constexpr bool has_sanitizer = false;
+#endif
+
 /// Whether tests should run fewer rounds (CAF_RAFT_SHORT).
 inline bool short_run() {
   return getenv("CAF_RAFT_SHORT") != nullptr;

@@ -92,8 +92,9 @@ result_of<tcp_socket> bind_socket(const addrinfo& at, bool only_v6) {
   if (!result)
     return result;
   set_option(result->fd(), SOL_SOCKET, SO_REUSEADDR, 1);
-  if (only_v6 && at.ai_family == AF_INET6)
-    set_option(result->fd(), IPPROTO_IPV6, IPV6_V6ONLY, 1);
+  // The default depends on the machine.
+  if (at.ai_family == AF_INET6)
+    set_option(result->fd(), IPPROTO_IPV6, IPV6_V6ONLY, only_v6 ? 1 : 0);
   if (bind(result->fd(), at.ai_addr, at.ai_addrlen) != 0)
     return socket_failure();
   return result;
