@@ -57,6 +57,7 @@ struct job_scene {
 struct group_script {
   raft::group_event event;
   raft::errc barrier_result = raft::errc::none;
+  raft::timespan election_timeout{};
   int barriers = 0;
   bool was_asked_for_leases = false;
   group_news news{};
@@ -91,8 +92,10 @@ public:
     }
   }
 
-  void on(const raft::get_status&) {
-    // nop
+  void on(const raft::get_status& x) {
+    raft::status_report report{};
+    report.value.symptoms.election_timeout = script_->election_timeout;
+    raft::post(self_, x.reply_to, report);
   }
 
   void on(raft::stopped) {
@@ -106,8 +109,11 @@ private:
 
 /// Runs the store's jobs for some seconds, at a member in the role of a leader.
 /// @param known The leader that clients are told of.
-group_script run_store_jobs(raft::server_id known, raft::errc barrier_result) {
+group_script run_store_jobs(raft::server_id known, raft::errc barrier_result,
+                            bool has_clients = false,
+                            raft::timespan election_timeout = 1s) {
   auto script = std::make_shared<group_script>();
+  script->election_timeout = election_timeout;
   script->event = {.term = raft::term_t{1},
                    .role = raft::role_name::leader,
                    .leader = known,
@@ -122,9 +128,10 @@ group_script run_store_jobs(raft::server_id known, raft::errc barrier_result) {
       [group] { raft::post_from_outside(group, raft::stopped{}); });
     start_store_jobs(caf::actor_cast<raft::group_actor>(group),
                      {.changes = process.content,
-                      .tell = [script](auto& news) { script->news = news; }});
+                      .tell = [script](auto& news) { script->news = news; },
+                      .has_clients = [=] { return has_clients; }});
   });
-  x.sim.run_for(5s);
+  x.sim.run_for(20s);
   return *script;
 }
 
@@ -134,6 +141,20 @@ TEST_CASE("the time of leases begins only when the leader takes requests") {
   CHECK(!run_store_jobs({}, raft::errc::none).was_asked_for_leases);
   CHECK(
     run_store_jobs(raft::server_id{1}, raft::errc::none).was_asked_for_leases);
+}
+
+TEST_CASE(
+  "a member stands still if its barriers fail for longer than an election") {
+  constexpr raft::server_id leader{1};
+  constexpr auto fails = raft::errc::no_leader;
+  CHECK(run_store_jobs(leader, fails, true).news.stands_still);
+  CHECK(!run_store_jobs(leader, fails, true, 15s).news.stands_still);
+  CHECK(!run_store_jobs({}, fails, true).news.stands_still);
+  auto quiet = run_store_jobs(leader, raft::errc::none, true);
+  CHECK(!quiet.news.stands_still);
+  CHECK((quiet.barriers > 2 && quiet.barriers < 10));
+  // Without clients, only that of the start is needed.
+  CHECK(run_store_jobs(leader, raft::errc::none).barriers == 1);
 }
 
 TEST_CASE("a member has not caught up until a barrier succeeds") {

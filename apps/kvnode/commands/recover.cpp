@@ -188,23 +188,30 @@ replayed_store load_best(const raft::offline::examination& from,
   replayed_store result{cfg.skipped, cfg.data_dir};
   result.load(*from.survivors[best]).value();
   auto damaged = find_damaged_values(result.state(), false);
-  for (size_t i = 0; i < from.survivors.size() && !damaged.empty(); ++i)
-    if (replayed_store other{cfg.skipped, cfg.data_dir};
-        i != best && other.load(*from.survivors[i]))
+  std::string unread;
+  auto mend_from = [&](raft::offline::stopped_member& member) {
+    replayed_store other{cfg.skipped, cfg.data_dir};
+    if (auto ok = other.load(member))
       damaged = mend_values(result.state(), damaged, other.state());
+    else
+      unread += fmt::format(" The values of {} could not be read: {}.",
+                            member.path, ok.error().text);
+  };
+  for (size_t i = 0; i < from.survivors.size() && !damaged.empty(); ++i)
+    if (i != best)
+      mend_from(*from.survivors[i]);
   for (auto& x : unused_folders(from.directories))
-    if (replayed_store other{cfg.skipped, cfg.data_dir}; !damaged.empty())
-      if (auto member = raft::offline::stopped_member::open(x);
-          member && other.load(**member))
-        damaged = mend_values(result.state(), damaged, other.state());
+    if (!damaged.empty())
+      if (auto member = raft::offline::stopped_member::open(x))
+        mend_from(**member);
   if (damaged.empty())
     return result;
   if (!without_damaged)
     throw std::runtime_error{
-      fmt::format("no directory has a good copy of {} of the values: {}. "
+      fmt::format("no directory has a good copy of {} of the values: {}.{} "
                   "Nothing was changed. Add another directory, or restore a "
                   "backup. To go on without these keys, add --without-damaged",
-                  damaged.size(), describe_value(damaged.front()))};
+                  damaged.size(), describe_value(damaged.front()), unread)};
   for (auto& x : damaged)
     fmt::print("Left out: {}\n", describe_value(x));
   result.leave_out(damaged);

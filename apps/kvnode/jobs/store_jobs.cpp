@@ -433,6 +433,65 @@ private:
   cluster_limits limits_;
 };
 
+/// Tells a member that cannot follow its leader, as with a full disk, from a quiet store.
+class standstill_job {
+public:
+  explicit standstill_job(job_context& context) : ctx_(context) {
+    // nop
+  }
+
+  void run() {
+    // A pause of the process proves nothing.
+    auto now = ctx_.now();
+    quiet_ += std::min<raft::timespan>(now - std::exchange(last_run_, now),
+                                       pause_when_idle);
+    std::pair signs{ctx_.cfg.changes->present().newest, ctx_.news.term};
+    if (std::exchange(signs_, signs) != signs || !ctx_.news.has_leader)
+      return forget_doubt();
+    if (!doubt_since_ && quiet_ >= quiet_before_barrier && ctx_.cfg.has_clients
+        && ctx_.cfg.has_clients())
+      doubt_since_ = quiet_;
+    if (!doubt_since_)
+      return;
+    // Barriers also fail while a member still believes in a leader that has died.
+    tell(quiet_ - *doubt_since_ >= 2 * election_timeout + margin);
+    if (std::exchange(awaits_barrier_, true))
+      return;
+    ctx_.submit(raft::request_kind::barrier, {}, [this](const auto& x) {
+      awaits_barrier_ = false;
+      if (x.code == raft::errc::none)
+        forget_doubt();
+    });
+  }
+
+  raft::timespan election_timeout{};
+
+private:
+  static constexpr auto quiet_before_barrier = 3s;
+  static constexpr auto margin = 3s;
+
+  void forget_doubt() {
+    quiet_ = {};
+    doubt_since_.reset();
+    tell(false);
+  }
+
+  void tell(bool stands_still) {
+    if (std::exchange(ctx_.news.stands_still, stands_still) != stands_still)
+      ctx_.tell_news();
+  }
+
+  job_context& ctx_;
+  raft::time_point last_run_{};
+  /// The newest revision and the term at the last run.
+  std::pair<version_t, raft::term_t> signs_{};
+  /// The time since these have changed, or since a barrier has passed.
+  raft::timespan quiet_{};
+  /// The value of `quiet_` when the first barrier was due.
+  std::optional<raft::timespan> doubt_since_;
+  bool awaits_barrier_ = false;
+};
+
 /// Follows the group, and runs the jobs that fit the role of its member.
 class store_jobs {
 public:
@@ -463,6 +522,7 @@ public:
 
   void on(const raft::status_report& x) {
     ctx_.news.cluster = x.value.cluster;
+    standstill_.election_timeout = x.value.symptoms.election_timeout;
     ctx_.tell_news();
     former_records_.on(x.value);
   }
@@ -485,6 +545,7 @@ private:
     if (!ctx_.news.cluster)
       ctx_.ask_status();
     ctx_.run_within(pause_when_idle);
+    standstill_.run();
     if (!ctx_.news.has_caught_up)
       catch_up();
     if (!ctx_.cfg.changes->present().has_history) {
@@ -526,6 +587,7 @@ private:
   lease_job leases_{ctx_, own_record_};
   session_job sessions_{ctx_};
   history_job history_{ctx_};
+  standstill_job standstill_{ctx_};
 };
 
 } // namespace

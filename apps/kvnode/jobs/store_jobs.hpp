@@ -21,6 +21,9 @@ struct group_news {
   bool has_caught_up = false;
   /// It has not seen when its leases were renewed, and waits for the leader to tell.
   bool awaits_lease_ages = true;
+  /// It has a leader, but for seconds it has neither applied a change nor passed a barrier.
+  /// Is found out only while it has clients.
+  bool stands_still = false;
 };
 
 struct store_job_settings {
@@ -35,6 +38,8 @@ struct store_job_settings {
   std::function<void(const group_news&)> tell{};
   /// If set, is called on the I/O thread for the present limits of this member.
   std::function<member_limits()> limits{};
+  /// If set, is called on the I/O thread. Says if a client has asked or waited since the last call.
+  std::function<bool()> has_clients{};
 };
 
 /// Starts the actor that sends a member's own commands, once the store runs version

@@ -40,6 +40,7 @@ job keep_leases_and_history(const member_parts& member) {
     facts->term = x.term.value;
     facts->has_leader = x.has_leader;
     facts->awaits_lease_ages = x.awaits_lease_ages;
+    facts->stands_still = x.stands_still;
     if (!facts->has_caught_up.exchange(x.has_caught_up) && x.has_caught_up
         && !opts.ready_line.empty())
       opts.node.log_lines({raft::log_level::info, {}, opts.ready_line});
@@ -56,13 +57,15 @@ job keep_leases_and_history(const member_parts& member) {
     result.lacks_space = lacks_space;
     return result;
   };
+  auto has_clients = [facts] { return facts->has_clients.exchange(false); };
   start_store_jobs(member.group, {.id = facts->member,
                                   .name = facts->name,
                                   .client_urls = facts->client_urls,
                                   .history = member.opts.history,
                                   .changes = facts->changes,
                                   .tell = tell,
-                                  .limits = limits});
+                                  .limits = limits,
+                                  .has_clients = has_clients});
   return {.reports = store_reporter(facts)};
 }
 

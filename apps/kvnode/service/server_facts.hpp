@@ -36,8 +36,10 @@ struct server_facts final : user_source {
   std::atomic<bool> has_caught_up = false;
   /// A request has seen the same, perhaps a moment before the store's jobs.
   mutable std::atomic<bool> has_passed_barrier = false;
-  /// How often a call that waits for changes has found this member up to date.
-  mutable std::atomic<uint64_t> proofs_of_following = 0;
+  /// As in `group_news`.
+  std::atomic<bool> stands_still = false;
+  /// Set by `note_client`, and cleared by the store's jobs.
+  mutable std::atomic<bool> has_clients = false;
   std::atomic<bool> awaits_lease_ages = false;
   /// May be null.
   std::shared_ptr<const token_file> tokens{};
@@ -97,6 +99,13 @@ struct server_facts final : user_source {
   /// Otherwise everyone may do everything.
   bool needs_token() const {
     return tokens || has_users();
+  }
+
+  /// Makes the member find out whether it stands still.
+  void note_client() const {
+    // Writing it for each request would slow down the other threads.
+    if (!has_clients.load(std::memory_order_relaxed))
+      has_clients = true;
   }
 
   /// Until then, its copy may lack the users, or have rights that were revoked long ago.

@@ -251,10 +251,7 @@ public:
   void turn() override {
     if (auto process = process_.lock()) {
       has_had_leader_ = has_had_leader_ || process->news.has_leader;
-      auto newest = process->content->present().newest;
-      if (std::exchange(newest_there_, newest) != newest)
-        moved_at_ = cluster_.sim.now();
-      has_stood_still_ |= cluster_.sim.now() - moved_at_ > 7s;
+      has_stood_still_ = has_stood_still_ || process->news.stands_still;
     }
     front_client::turn();
   }
@@ -283,7 +280,6 @@ private:
     create.set_prev_kv(true);
     needs_leader_ = cluster_.draw(3) == 0;
     is_created_ = has_had_leader_ = has_stood_still_ = false;
-    moved_at_ = cluster_.sim.now();
     call<pb::WatchResponse>(needs_leader_ ? led_watch_method : watch_method,
                             request, up_to(patience_),
                             [this](auto& x) { take(x); });
@@ -363,8 +359,6 @@ private:
   std::string end_ = end_of_prefix(prefix_);
   version_t next_;
   // Of the present call.
-  version_t newest_there_;
-  raft::time_point moved_at_;
   bool has_stood_still_ = false;
   version_t first_;
   bool began_too_early_ = false;

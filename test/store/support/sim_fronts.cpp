@@ -320,6 +320,8 @@ void sim_fronts::member::turn() {
   facts->term = news.term.value;
   facts->has_leader = news.has_leader;
   facts->has_caught_up = news.has_caught_up;
+  facts->stands_still = news.stands_still;
+  process.lock()->has_clients |= facts->has_clients.exchange(false);
   give_replies();
   for (auto& [number, x] : connections_)
     x.take_events();

@@ -246,12 +246,17 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
       if (x.has_leader)
         truth.elected(x.term, sim.now());
     };
+    auto has_clients = [self = std::weak_ptr{starting_}] {
+      auto process = self.lock();
+      return process && std::exchange(process->has_clients, false);
+    };
     start_store_jobs(group, {.id = id,
                              .name = "member",
                              .client_urls = starting_->urls,
                              .history = limits,
                              .changes = starting_->content,
-                             .tell = tell});
+                             .tell = tell,
+                             .has_clients = has_clients});
     start_upkeep(group,
                  {.content = starting_->content,
                   .rebuild = [this, id](const std::string& why) {

@@ -42,6 +42,8 @@ struct store_process {
   version_t needed;
   /// The last news of its jobs.
   group_news news;
+  /// Its fronts have had a client since its jobs last asked.
+  bool has_clients = false;
   /// When the hub wants its next turn.
   raft::time_point next_turn{};
   watch_hub hub{content, [this] { next_turn = {}; }};

@@ -258,7 +258,10 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
   start.takes_stream = x.shape == streams;
   start.method = x.grpc_path;
   start.token = std::move(client.token);
-  auto lacks_leader = start.needs_leader && !start.facts.has_leader;
+  start.facts.note_client();
+  if (start.facts.stands_still)
+    start.channel.send_client_away();
+  auto lacks_leader = start.misses_leader();
   if (client.again && lacks_leader)
     return refuse_call(std::move(start), error_of(raft::errc::no_leader));
   if (client.again)

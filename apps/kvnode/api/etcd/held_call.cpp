@@ -139,12 +139,10 @@ private:
       real_->on_end_of_input();
   }
 
-  /// Only a client that has asked for a leader expects its streams to end without one.
   void give_up(raft::errc why, std::string_view reason = {}) {
-    auto may_resume = why == raft::errc::overloaded
-                      || (why == raft::errc::no_leader && !start_.needs_leader);
-    refuse(start_.takes_stream && may_resume ? member_is_behind()
-                                             : error_of(why, reason));
+    refuse(start_.takes_stream
+             ? error_for_stream(why, reason, start_.misses_leader())
+             : error_of(why, reason));
   }
 
   void refuse(const rpc_error& x) {

@@ -13,12 +13,6 @@ namespace {
 /// An election takes less, so clients stay with a member during one.
 constexpr int max_ticks_without_leader = 6;
 
-/// After so many ticks without a change, a call finds out whether its member is up to date.
-constexpr int ticks_before_proof = 6;
-
-/// It ends after so many at the earliest, even if a barrier fails at once.
-constexpr int least_ticks_behind = 16;
-
 } // namespace
 
 rpc::rpc(rpc_start start) : start_(std::move(start)) {
@@ -79,26 +73,6 @@ void rpc::await_changes() {
   start_ticks();
 }
 
-/// Without a leader, other members may be no better. A client can ask for that by `hasleader`.
-void rpc::check_following() {
-  std::pair signs{watches_of(start_.channel).present().newest,
-                  start_.facts.proofs_of_following.load()};
-  if (std::exchange(signs_of_life_, signs) != signs || !start_.facts.has_leader)
-    quiet_ticks_ = 0;
-  if (++quiet_ticks_ < ticks_before_proof || std::exchange(awaits_proof_, true))
-    return;
-  start_.channel.ask(raft::request_kind::barrier, {}, {},
-                     [this](const raft::outcome& x) {
-                       awaits_proof_ = false;
-                       if (x.code == raft::errc::none) {
-                         ++start_.facts.proofs_of_following;
-                       } else if (quiet_ticks_ >= least_ticks_behind) {
-                         start_.channel.send_client_away();
-                         fail(member_is_behind());
-                       }
-                     });
-}
-
 void rpc::keep_alarm() {
   if (!std::exchange(has_alarm_, true))
     start_.channel.set_alarm(tick);
@@ -123,13 +97,16 @@ void rpc::on_alarm() {
   } else if (is_withdrawn(start_.token.get(), start_.facts.tokens.get())) {
     return fail(invalid_token());
   }
-  if (!start_.needs_leader || start_.facts.has_leader)
+  if (!start_.misses_leader())
     ticks_without_leader_ = 0;
   else if (++ticks_without_leader_ >= max_ticks_without_leader)
     return fail(error_of(raft::errc::no_leader));
+  start_.facts.note_client();
+  if (awaits_changes_ && start_.facts.stands_still) {
+    start_.channel.send_client_away();
+    return fail(member_is_behind());
+  }
   start_.channel.set_alarm(tick);
-  if (awaits_changes_)
-    check_following();
   if (wants_ticks_)
     on_tick();
 }
@@ -231,14 +208,16 @@ bool rpc::may(key_range keys, bool writes) const {
 
 // -- the store ----------------------------------------------------------------
 
-void rpc::catch_up(std::function<void()> then) {
-  start_.channel.ask(raft::request_kind::barrier, {}, {},
-                     [this, then = std::move(then)](const raft::outcome& x) {
-                       if (x.code == raft::errc::none)
-                         then();
-                       else
-                         fail(error_of(x.code, x.text));
-                     });
+void rpc::catch_up(std::function<void()> then, bool is_for_stream) {
+  auto take = [=, this, then = std::move(then)](const raft::outcome& x) {
+    if (x.code == raft::errc::none)
+      then();
+    else if (is_for_stream)
+      fail(error_for_stream(x.code, x.text, start_.misses_leader()));
+    else
+      fail(error_of(x.code, x.text));
+  };
+  start_.channel.ask(raft::request_kind::barrier, {}, {}, std::move(take));
 }
 
 void rpc::ask(const store_request& request, receiver then,

@@ -42,6 +42,11 @@ rpc_error invalid_token();
 /// this one, but gives up after `no leader` and `too many requests`.
 rpc_error member_is_behind();
 
+/// As `error_of`, but `member_is_behind` for all errors of a barrier that may pass, unless the
+/// client has asked to hear of a missing leader.
+rpc_error error_for_stream(raft::errc x, std::string_view reason,
+                           bool reports_no_leader);
+
 /// Returns an error as the JSON gateway answers it.
 http_answer json_error(const rpc_error& x, bool is_stream);
 
@@ -68,6 +73,11 @@ struct rpc_start {
   client_library library = client_library::other;
   /// The answers depend on this member's state.
   bool needs_store = false;
+
+  /// The client has asked for a leader, and this member knows none.
+  bool misses_leader() const {
+    return needs_leader && !facts.has_leader;
+  }
 };
 
 /// The base of all methods. It gives `on_request` each message, or each object of
@@ -112,7 +122,8 @@ public:
   bool may(key_range keys, bool writes) const;
 
   /// Calls `then` when this member has all that was acknowledged, or fails the call.
-  void catch_up(std::function<void()> then);
+  /// @param is_for_stream Streams begin with this call, so its error must let them try again.
+  void catch_up(std::function<void()> then, bool is_for_stream = false);
 
   /// Calls `then` after a pause. Not for streams, which need the alarm themselves.
   void after(raft::timespan pause, std::function<void()> then);
@@ -166,7 +177,6 @@ private:
   bool fail_if_diverged();
   void take_objects(std::string_view body);
   void keep_alarm();
-  void check_following();
   void send(admitted_request request, receiver then);
   void ask_as(const store_rights& client, const store_request& request,
               receiver then, const request_options& how = {});
@@ -183,10 +193,6 @@ private:
   bool wants_ticks_ = false;
   int ticks_without_leader_ = 0;
   bool awaits_changes_ = false;
-  bool awaits_proof_ = false;
-  /// The newest revision and `proofs_of_following`, and for how long they have been the same.
-  std::pair<version_t, uint64_t> signs_of_life_{};
-  int quiet_ticks_ = 0;
 };
 
 void fill_record(pb::KeyValue& to, const key_record& from);

@@ -157,6 +157,14 @@ rpc_error member_is_behind() {
           "this member has not caught up with a leader; try another one"};
 }
 
+rpc_error error_for_stream(raft::errc x, std::string_view reason,
+                           bool reports_no_leader) {
+  using raft::errc;
+  auto may_pass = x == errc::overloaded || x == errc::outcome_unknown
+                  || (x == errc::no_leader && !reports_no_leader);
+  return may_pass ? member_is_behind() : error_of(x, reason);
+}
+
 std::string_view name_of(grpc_code x) {
   static constexpr std::array names{"OK",
                                     "Canceled",

@@ -240,7 +240,7 @@ void serve_authenticate(rpc& call, pb::AuthenticateRequest& x) {
     return call.fail(wrong_password());
   // As in etcd, a longer password fits if its beginning does.
   auto password = x.password().substr(0, max_password);
-  call.catch_up([&call, &facts, name = x.name(), password] {
+  auto log_in = [&call, &facts, name = x.name(), password] {
     if (facts.changes->needs_users())
       log_in_user(call, name, password);
     else if (facts.tokens)
@@ -248,7 +248,9 @@ void serve_authenticate(rpc& call, pb::AuthenticateRequest& x) {
         wrong_password("users are disabled, and this is no token of --tokens"));
     else
       log_in_ahead(call, name, password);
-  });
+  };
+  // Go's client logs in before it resumes its watches.
+  call.catch_up(log_in, true);
 }
 
 void serve_auth_status(rpc& call, pb::Empty&) {

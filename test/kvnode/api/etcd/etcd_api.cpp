@@ -350,19 +350,39 @@ TEST_CASE_FIXTURE(api_fixture,
 TEST_CASE_FIXTURE(api_fixture,
                   "a watch can be resumed after a member could not catch up") {
   facts->has_caught_up = false;
-  auto end_of = [this](raft::errc barrier, bool needs_leader) {
-    failure = barrier;
-    open("/etcdserverpb.Watch/Watch", needs_leader);
-    deliver(pb::WatchRequest{});
-    channel->settle();
-    CHECK(channel->end == grpc_code::unavailable);
-    return channel->end_text;
-  };
-  auto behind = etcd::member_is_behind().text;
-  CHECK(end_of(raft::errc::overloaded, false) == behind);
-  CHECK(end_of(raft::errc::overloaded, true) == behind);
-  CHECK(end_of(raft::errc::no_leader, false) == behind);
-  CHECK(end_of(raft::errc::no_leader, true) == "etcdserver: no leader");
+  // Go's client logs in before each stream.
+  for (const auto* method :
+       {"/etcdserverpb.Watch/Watch", "/etcdserverpb.Auth/Authenticate"}) {
+    auto end_of = [&](raft::errc barrier, bool needs_leader, bool has_leader) {
+      failure = barrier;
+      facts->has_leader = true;
+      open(method, needs_leader);
+      deliver(pb::Empty{});
+      facts->has_leader = has_leader;
+      channel->settle();
+      CHECK(channel->end == grpc_code::unavailable);
+      return channel->end_text;
+    };
+    auto behind = etcd::member_is_behind().text;
+    CHECK(end_of(raft::errc::overloaded, true, true) == behind);
+    CHECK(end_of(raft::errc::no_leader, true, true) == behind);
+    CHECK(end_of(raft::errc::no_leader, false, false) == behind);
+    CHECK(end_of(raft::errc::no_leader, true, false)
+          == "etcdserver: no leader");
+  }
+}
+
+TEST_CASE_FIXTURE(
+  api_fixture,
+  "a member that stands still serves calls, but sends their clients away") {
+  for (auto stands_still : {false, true}) {
+    facts->stands_still = stands_still;
+    facts->has_clients = false;
+    open("/etcdserverpb.Maintenance/Status");
+    CHECK(facts->has_clients);
+    CHECK(channel->is_sent_away == stands_still);
+    CHECK_FALSE(channel->end);
+  }
 }
 
 TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {

@@ -229,34 +229,14 @@ TEST_CASE_FIXTURE(lock_fixture,
   watch.mutable_create_request()->set_key("a");
   std::vector all{&ask(open_lock, name(11)), &ask(open_campaign, name(12)),
                   &ask(open_observe, name()), &ask(open_watch, watch)};
-  auto failure = raft::errc::overloaded;
-  auto makes_progress = false;
-  auto ends = false;
-  SUBCASE("its barriers fail") {
-    ends = true;
-  }
-  SUBCASE("but not in a quiet store") {
-    failure = raft::errc::none;
-  }
-  SUBCASE("nor while it is only slow") {
-    makes_progress = true;
-  }
-  SUBCASE("nor without a leader") {
-    facts.has_leader = false;
-  }
-  for (auto tick = 0; tick < 40; ++tick) {
-    if (makes_progress)
-      put("other");
-    for (auto* x : all) {
-      x->channel.failure = failure;
-      CHECK((!x->channel.end || tick >= 15));
-      if (!x->channel.end)
-        x->served->on_alarm();
-      settle();
-    }
-  }
   for (auto* x : all) {
-    CHECK(x->channel.end_text == (ends ? member_is_behind().text : ""));
-    CHECK(x->channel.is_sent_away == ends);
+    facts.has_clients = facts.stands_still = false;
+    x->served->on_alarm();
+    CHECK(facts.has_clients);
+    CHECK_FALSE(x->channel.end);
+    facts.stands_still = true;
+    x->served->on_alarm();
+    CHECK(x->channel.end_text == member_is_behind().text);
+    CHECK(x->channel.is_sent_away);
   }
 }
