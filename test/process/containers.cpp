@@ -92,6 +92,40 @@ TEST_CASE("without /proc, a member can start itself again") {
   CHECK(read_until_answered(servers, 1, "a").body.size() == 500'000);
 }
 
+TEST_CASE("backups and the archive wait for a disk that was unmounted") {
+  temporary_directory disk;
+  words with_disk{"/usr/bin/unshare",
+                  "-rm",
+                  "sh",
+                  "-c",
+                  R"(mount -t tmpfs none "$0" && exec "$@")",
+                  disk.path()};
+  if (!can_have(with_disk) || !installed("/usr/bin/nsenter"))
+    return;
+  cluster servers{
+    {.members = 1,
+     .args = {"--backup-dir", disk.path() + "/backups", "--backup-every",
+              "50ms", "--archive-dir", disk.path() + "/archive"}}};
+  process member{inside(with_disk, servers.command_of(1))};
+  servers.await_in_log(1, "saved a backup");
+  auto seen_there = "/proc/" + std::to_string(member.pid()) + "/root"
+                    + disk.path();
+  await("the archive", [&] { return fs::exists(seen_there + "/archive"); });
+  process unmount{
+    {{"/usr/bin/nsenter", "-t", std::to_string(member.pid()), "-U", "-m",
+      "--preserve-credentials", "umount", "-l", disk.path()},
+     {},
+     {}}};
+  REQUIRE(unmount.wait(seconds(60)).value().code == 0);
+  auto gone = "the file system at " + fs::canonical(disk.path()).string();
+  await("both complaints", [&] {
+    write_until_done(servers, "a", "b");
+    auto log = servers.log_of(1);
+    return log.find("the archive is not written: " + gone) != log.npos
+           && servers.status(1).value_or(json{}).dump().find(gone) != log.npos;
+  });
+}
+
 TEST_CASE("a signal ends a command that is the first process") {
   if (!can_have(as_first_process))
     return;

@@ -137,6 +137,7 @@ bool writer::open(const applied_page& page, raft::wall_time now) {
   auto has_stood_by = std::exchange(is_standing_by_, false);
   cluster_ = page.cluster;
   path_ = std::filesystem::path{cfg_.directory} / to_string(cluster_);
+  mount_.check(cfg_.directory);
   if (std::filesystem::create_directories(path_)) {
     std::filesystem::permissions(path_, std::filesystem::perms::owner_all);
     flush_directory(cfg_.directory);

@@ -4,6 +4,7 @@
 #include "kvnode/archive/archive_check.hpp"
 #include "kvnode/archive/archive_files.hpp"
 #include "kvnode/archive/archive_limits.hpp"
+#include "kvnode/backup/mount_guard.hpp"
 
 #include <caf/raft/log.hpp>
 
@@ -103,6 +104,7 @@ private:
   settings cfg_;
   raft::cluster_id cluster_;
   std::filesystem::path path_;
+  mount_guard mount_;
   std::optional<open_file> lock_;
   std::optional<open_file> segment_;
   uint64_t segment_bytes_ = 0;

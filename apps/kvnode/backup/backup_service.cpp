@@ -183,6 +183,7 @@ std::string backup_service::save(const backup_directory& files,
                                  raft::wall_time time) {
   auto path = files.path_at(time);
   try {
+    mount_.check(cfg_.schedule.directory);
     files.prepare();
     // After --backup-keep was lowered, the disk may have no room for another one.
     if (files.has_intact_surplus(time, cfg_.schedule.keep))

@@ -2,6 +2,7 @@
 
 #include "backup_file/backup_file.hpp"
 #include "kvnode/backup/backup_directory.hpp"
+#include "kvnode/backup/mount_guard.hpp"
 
 #include <caf/raft/log.hpp>
 #include <caf/raft/read_mode.hpp>
@@ -91,6 +92,8 @@ private:
   void say(raft::log_level level, const std::string& text) const;
 
   settings cfg_;
+  /// Only the thread of the schedule uses it.
+  mount_guard mount_;
   mutable std::mutex mutex_;
   backup_report report_;
   std::chrono::steady_clock::time_point started_

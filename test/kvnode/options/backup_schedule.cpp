@@ -1,5 +1,6 @@
 #include "backup_file/backup_file.hpp"
 #include "kvnode/backup/backup_directory.hpp"
+#include "kvnode/backup/mount_guard.hpp"
 #include "kvnode/options/cli.hpp"
 
 #include <doctest/doctest.h>
@@ -97,6 +98,20 @@ TEST_CASE("a directory that cannot be listed does not pass for a tidy one") {
   directory_fixture x;
   fs::remove_all(x.home);
   CHECK(x.of(1, 1).remove_old(noon, 2));
+}
+
+TEST_CASE("nothing is written below a file system that was unmounted") {
+  auto is_mounted = false;
+  mount_guard guard{[&](auto& x) { return is_mounted && x == "/no-disk"; }};
+  auto check = [&] { guard.check("/no-disk/backups/"); };
+  CHECK_NOTHROW(check());
+  for (auto i = 0; i < 2; ++i) {
+    is_mounted = true;
+    CHECK_NOTHROW(check());
+    is_mounted = false;
+    CHECK_THROWS_AS(check(), std::runtime_error);
+    CHECK_THROWS_AS(check(), std::runtime_error);
+  }
 }
 
 TEST_CASE("a member finds its newest backup after a restart") {
