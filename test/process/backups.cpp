@@ -271,6 +271,10 @@ TEST_CASE("a key named backup hides no backup, and a majority is optional") {
   home.output("kvctl backup file --consistency local --endpoints "
               + address_of(servers, 1));
   CHECK(loaded_backup{home.path("file")}.read("backup").value == "value");
+  // A pipe has no size.
+  CHECK(home.run("cat file | kvnode snapshot status -w fields - "
+                 "| grep -x '\"Size\" : 0'")
+        == 0);
 }
 
 TEST_CASE("stalled backups are limited, and a broken one never looks whole") {

@@ -139,6 +139,7 @@ call_result call(const request& asked, const options& opts,
   past.reasons.resize(opts.endpoints.size());
   call_result result;
   std::vector<reply> probed;
+  std::vector<std::string> refusals(opts.endpoints.size());
   auto start = env.now();
   while (auto next = plan.next(since(start, env))) {
     env.pause(next->pause);
@@ -159,8 +160,14 @@ call_result call(const request& asked, const options& opts,
     plan.add(result.answer);
     if (plan.result() == outcome::done)
       break;
-    past.reasons[next->endpoint] = to_string(to) + ": "
-                                   + reason_of(result.answer);
+    auto reason = reason_of(result.answer);
+    // The last attempt often has too little time to get the same refusal again.
+    if (auto& earlier = refusals[next->endpoint];
+        result.answer.kind == reply::kind_t::answered)
+      earlier = reason;
+    else if (result.answer.kind == reply::kind_t::lost && !earlier.empty())
+      reason = fmt::format("{}, and then {}", earlier, reason);
+    past.reasons[next->endpoint] = to_string(to) + ": " + reason;
     if (result.answer.kind == reply::kind_t::answered)
       past.advice = "Repeating it is safe";
     else if (!result.answer.advice.empty())

@@ -36,8 +36,10 @@ std::optional<raft::finding> backup_finding(const backup_report& from) {
     return raft::finding{
       "backups_fail", raft::log_level::warning,
       "The regular backups of this member fail: " + from.problem + ".",
-      "A backup needs a leader, and free space in the directory "
-        + schedule.directory + ". The member tries again by itself."};
+      "A backup needs a leader and intact values. The directory "
+        + schedule.directory
+        + " must exist, be writable, and have free space. The member tries "
+          "again by itself."};
   auto since = std::max(from.started,
                         from.newest ? from.newest->time : raft::wall_time{});
   if (schedule.directory.empty()

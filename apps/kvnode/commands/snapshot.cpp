@@ -71,11 +71,16 @@ int print_snapshot_status(const argument_list& args) {
                      {form_t::fields, {"fields"}}}),
        "simple, json, table or fields"}}},
     args);
-  std::error_code named_by_load;
-  auto size = std::filesystem::file_size(path, named_by_load);
+  std::error_code has_no_size;
+  auto size = std::filesystem::file_size(path, has_no_size);
   // Only a copy from etcd's directory may lack the checksum, and it consists of whole pages.
-  auto saved = load_saved_state(path, {}, size % 512 != 0);
-  if (saved.of_etcd && size % 512 == 0)
+  auto needs_hash = has_no_size || size % 512 != 0;
+  auto saved = load_saved_state(path, {}, needs_hash);
+  if (has_no_size) {
+    size = 0;
+    fmt::print(stderr, "This is no regular file, so its size is given as 0.\n");
+  }
+  if (saved.of_etcd && !needs_hash)
     fmt::print(stderr,
                "The file has no checksum, so its values are not verified.\n");
   if (saved.of_etcd)

@@ -22,6 +22,13 @@ TEST_CASE("a problem says what would help") {
         == "not done||not done: h:1: the reason. Repeating it is safe");
 }
 
+TEST_CASE("a lost answer does not hide an earlier refusal") {
+  stage x{{refusal(429), lost()}};
+  x.endpoints = "h:1";
+  CHECK(x.run({"put", "k", "v"}).find("h:1: the reason, and then lost")
+        != std::string::npos);
+}
+
 TEST_CASE("another server than kvnode is recognized") {
   CHECK(stage{{success("<html>")}}
           .run({"list", "--json"})

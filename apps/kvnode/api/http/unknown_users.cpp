@@ -20,7 +20,8 @@ http_answer refusal_while_unknown(raft::errc code, std::string_view reason) {
     fmt::format(
       "{}. Until this member has caught up with a leader, it does not know "
       "whether users are enabled, and serves only clients with a token of "
-      "--tokens. For these, consistency=at-least:1 reads its last snapshot. If "
+      "--tokens. For these, consistency=at-least:1 reads its last snapshot, if "
+      "it has one; that may be older than earlier answers. If "
       "the majority is lost for good, stop this member: kvnode export writes "
       "all its keys, and kvnode recover makes a new cluster of them",
       reason.empty() ? "no leader has answered" : reason));
