@@ -502,6 +502,24 @@ TEST_CASE("commands of other members wait at the leader until there is room") {
   }
 }
 
+TEST_CASE("a read that times out at a member with a full disk says so") {
+  for (std::string problem : {"", "full"}) {
+    server_fixture it;
+    it.forward_to_2();
+    it.tell(it.server, disk_space{0, problem});
+    collector<outcome> reader{it.sys.system()};
+    it.tell(it.server, submit{request_id{1},
+                              request_kind::barrier,
+                              {},
+                              100ms,
+                              reader.as<client_actor>()});
+    it.run_for(200ms);
+    auto got = reader.take<outcome>();
+    REQUIRE(got.size() == 1);
+    CHECK((got[0].text.find("disk") != std::string::npos) == !problem.empty());
+  }
+}
+
 TEST_CASE("a large command is forwarded when the previous one has ended") {
   server_fixture it;
   it.forward_to_2();

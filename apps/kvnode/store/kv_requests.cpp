@@ -175,7 +175,8 @@ std::string_view to_string(store_error x) {
     case store_error::denied:
       return "the token may not use this lease or these keys";
     case store_error::no_space:
-      return "the store is full; nothing was done. Delete keys, or raise the "
+      return "the store is full, or this member's disk; nothing was done. Try "
+             "another member, delete keys, or raise the "
              "limit that /explain names: --max-data, the memory or the disk";
     case store_error::busy:
       return "the answers to other requests take too much memory; nothing was "

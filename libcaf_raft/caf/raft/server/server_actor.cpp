@@ -505,6 +505,7 @@ void server_state::on(const term_stored& msg) {
 
 void server_state::on(const disk_space& msg) {
   disk_space_ = msg;
+  clients_.is_disk_full = !msg.problem.empty();
   // A later role must not take this write for a new one.
   disk_space_.about_to_write = 0;
   roles_.tell(msg);

@@ -73,13 +73,17 @@ const char* reason_of(const core::ended_request& x) {
 }
 
 /// Returns why a request has failed, for people.
-std::string text_of(const core::ended_request& x) {
+std::string text_of(const core::ended_request& x, bool is_disk_full) {
   if (x.code == errc::none || !x.text.empty())
     return x.text;
   std::string result = reason_of(x);
   if (x.found_machine_busy)
     result += ". A query takes long, and the state machine does nothing else "
               "meanwhile";
+  if (is_disk_full
+      && (x.code == errc::no_leader || x.code == errc::overloaded
+          || x.code == errc::outcome_unknown))
+    result += ". The disk of this member is full, so ask another member";
   return result;
 }
 
@@ -107,14 +111,15 @@ void waiting_clients::answer(std::vector<core::ended_request> requests,
                                                                : committed;
       auto members = known.value ? *known.value : configuration{};
       post(self_, to.listener,
-           members_changed{to.id, x.code, text_of(x), known.index, members,
-                           core::losses_survived(members)});
+           members_changed{to.id, x.code, text_of(x, is_disk_full), known.index,
+                           members, core::losses_survived(members)});
       continue;
     }
     if (x.code == errc::none && !is_control_request(x.kind))
       (x.kind == core::open_kind::command ? writes_ : reads_).add(x.times);
-    outcome result{to.id,   x.code, std::move(x.answer), x.entry, text_of(x),
-                   x.times, x.stamp};
+    outcome result{
+      to.id,   x.code, std::move(x.answer), x.entry, text_of(x, is_disk_full),
+      x.times, x.stamp};
     if (to.alone) {
       post(self_, to.alone, std::move(result));
     } else if (to.batch) {

@@ -45,6 +45,9 @@ public:
   /// Returns how long the stages of all answered requests took.
   std::vector<stage_status> stages() const;
 
+  /// Requests then time out in several ways, whose texts name this cause.
+  bool is_disk_full = false;
+
 private:
   scheduled_actor* self_;
   std::vector<client> clients_;
