@@ -133,6 +133,8 @@ void backup_service::end_schedule() {
 
 void backup_service::follow_schedule() {
   pthread_setname_np(pthread_self(), "kvnode.backup");
+  // The disk may be unmounted before the first backup. This first check cannot fail.
+  mount_.check(cfg_.schedule.directory);
   while (!cfg_.cluster())
     if (ended_.wait_for(cluster_check))
       return;

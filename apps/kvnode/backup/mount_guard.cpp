@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <stdexcept>
 #include <utility>
 
@@ -10,7 +11,8 @@ namespace kvnode {
 bool is_mount_point(const std::filesystem::path& x) {
   struct stat own {};
   struct stat above {};
-  return stat(x.c_str(), &own) == 0
+  // With the dot, an automounter does its work first.
+  return stat((x / ".").c_str(), &own) == 0
          && stat(x.parent_path().c_str(), &above) == 0
          && own.st_dev != above.st_dev;
 }
@@ -20,15 +22,17 @@ mount_guard::mount_guard(mount_test test) : is_mounted_(std::move(test)) {
 }
 
 void mount_guard::check(const std::filesystem::path& directory) {
-  if (!known_.empty() && !is_mounted_(known_))
-    throw std::runtime_error{
-      "the file system at " + known_.string()
-      + " is gone. Mount it again, or restart the member to do without it"};
   // The caller reports a path that cannot be used.
   std::error_code ignored;
   auto x = weakly_canonical(absolute(directory, ignored), ignored);
   while (x.has_relative_path() && !is_mounted_(x))
     x = x.parent_path();
+  // After an unmount, the path leads to a file system further up. A link may lead anywhere.
+  auto is_above = std::ranges::mismatch(x, known_).in1 == x.end();
+  if (is_above && !known_.empty() && !is_mounted_(known_))
+    throw std::runtime_error{
+      "the file system at " + known_.string()
+      + " is gone. Mount it again, or restart the member to do without it"};
   if (x.has_relative_path())
     known_ = x;
 }

@@ -114,6 +114,18 @@ TEST_CASE("nothing is written below a file system that was unmounted") {
   }
 }
 
+TEST_CASE(
+  "a directory may move to another disk before the old one is unmounted") {
+  std::string mounted = "/old-disk";
+  mount_guard guard{[&](auto& x) { return x == mounted || x == "/"; }};
+  guard.check("/old-disk/backups");
+  mounted = "/new-disk";
+  // As if a link had changed.
+  CHECK_NOTHROW(guard.check("/new-disk/backups"));
+  mounted = "/old-disk";
+  CHECK_THROWS_AS(guard.check("/new-disk/backups"), std::runtime_error);
+}
+
 TEST_CASE("a member finds its newest backup after a restart") {
   directory_fixture x;
   auto own = x.of(1, 1);
