@@ -259,7 +259,8 @@ std::unique_ptr<call> open_method(const method& x, checked_token client,
   start.method = x.grpc_path;
   start.token = std::move(client.token);
   start.facts.note_client();
-  if (start.facts.stands_still)
+  // Not at single calls, each of which would then cost a connection.
+  if (start.takes_stream && start.facts.stands_still)
     start.channel.send_client_away();
   auto lacks_leader = start.misses_leader();
   if (client.again && lacks_leader)

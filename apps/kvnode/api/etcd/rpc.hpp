@@ -42,7 +42,7 @@ rpc_error invalid_token();
 /// this one, but gives up after `no leader` and `too many requests`.
 rpc_error member_is_behind();
 
-/// As `error_of`, but `member_is_behind` for all errors of a barrier that may pass, unless the
+/// As `error_of`, but `member_is_behind` for all errors that may pass, unless the
 /// client has asked to hear of a missing leader.
 rpc_error error_for_stream(raft::errc x, std::string_view reason,
                            bool reports_no_leader);

@@ -170,7 +170,8 @@ void begin_session(rpc& call, const std::string& name, raft::index_t since) {
   ask_store(call.start().channel, std::move(request),
             [&call, secret](const store_reply& x) {
               if (x.code != raft::errc::none)
-                call.fail(error_of(x.code, x.text));
+                call.fail(error_for_stream(x.code, x.text,
+                                           call.start().misses_leader()));
               else if (x.result.error != store_error::none)
                 call.fail(wrong_password());
               else

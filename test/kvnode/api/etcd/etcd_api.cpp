@@ -374,12 +374,14 @@ TEST_CASE_FIXTURE(api_fixture,
 
 TEST_CASE_FIXTURE(
   api_fixture,
-  "a member that stands still serves calls, but sends their clients away") {
+  "a member that stands still sends only the clients of streams away") {
   for (auto stands_still : {false, true}) {
     facts->stands_still = stands_still;
     facts->has_clients = false;
     open("/etcdserverpb.Maintenance/Status");
     CHECK(facts->has_clients);
+    CHECK_FALSE(channel->is_sent_away);
+    open(keep_alive);
     CHECK(channel->is_sent_away == stands_still);
     CHECK_FALSE(channel->end);
   }

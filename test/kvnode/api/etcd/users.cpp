@@ -246,6 +246,23 @@ TEST_CASE_FIXTURE(users_fixture, "an old password does not shut out the new") {
   CHECK(log_in("ann", "q").starts_with("Bearer"));
 }
 
+TEST_CASE_FIXTURE(users_fixture,
+                  "a login may be repeated if its session is not stored") {
+  pb::AuthenticateRequest request;
+  request.set_name("ann");
+  request.set_password("p");
+  open("/etcdserverpb.Auth/Authenticate");
+  deliver(request);
+  // The barrier and the hash.
+  channel->answer_next();
+  channel->answer_next();
+  channel->failure = raft::errc::outcome_unknown;
+  channel->settle();
+  CHECK(std::get<ask_machine>(channel->requests.back()).kind
+        == raft::request_kind::command);
+  CHECK(channel->end_text == etcd::member_is_behind().text);
+}
+
 TEST_CASE_FIXTURE(users_fixture, "a login waits while others are hashed") {
   std::vector<login_queue::ticket> others;
   for (size_t i = 0; i < places_for_hashes(); ++i)
