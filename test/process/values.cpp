@@ -285,9 +285,10 @@ TEST_CASE("errors of a disk that pass are neither fatal nor damage") {
        std::vector<std::vector<std::string>>{{"log", "verify", directory},
                                              {"export", directory},
                                              {"recover", directory, "--yes"}}) {
-    auto [status, text] = offline_command(args, disk.environment());
+    auto end = offline_command(args, disk.environment());
+    auto& text = end.second;
     CAPTURE(text);
-    CHECK(status == 1);
+    CHECK(end.first == 1);
     CHECK(mentions(text, "Stale file handle"));
     CHECK(!mentions(text, "is damaged"));
   }
