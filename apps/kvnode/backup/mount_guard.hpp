@@ -5,7 +5,7 @@
 
 namespace kvnode {
 
-/// Whether a file system begins at this directory. False if it cannot be reached.
+/// Returns whether a file system is mounted at this directory; false if that cannot be read.
 bool is_mount_point(const std::filesystem::path& x);
 
 /// Keeps files from going to the disk below a mount point after an unmount.

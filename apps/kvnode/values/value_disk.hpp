@@ -41,7 +41,8 @@ public:
   virtual uint64_t size() const = 0;
 
   /// @returns False unless it has filled all of `to`.
-  /// @throws std::system_error only in the directory of a stopped member, if the error is no damage.
+  /// @throws std::system_error if the file belongs to a stopped member, and the error does not
+  ///         mean that it is damaged.
   virtual bool read(uint64_t offset, std::span<std::byte> to,
                     source from) const = 0;
 
