@@ -387,13 +387,17 @@ TEST_CASE("a recovery takes each value from a directory that has it") {
   servers.kill_all();
   spoil_value(servers, 1, "precious");
   spoil_value(servers, 2, "other");
+  fs::create_directory(servers.data_dir(1) + "/damaged-1");
+  const auto* unread = "damaged-1 could not be read";
   auto alone = offline_command(
     {"recover", servers.data_dir(1), "--yes", "--lost", "2,3,4,5"});
   CHECK(alone.first == 1);
   CHECK(mentions(alone.second, "no directory has a good copy"));
+  CHECK_MESSAGE(mentions(alone.second, unread), alone.second);
   auto rest = offline_command({"recover", servers.data_dir(1), "--dry-run",
                                "--without-damaged", "--lost", "2,3,4,5"});
   CHECK_MESSAGE(mentions(rest.second, "had all 1 keys"), rest.second);
+  CHECK_MESSAGE(mentions(rest.second, unread), rest.second);
   auto both
     = offline_command({"recover", servers.data_dir(1), servers.data_dir(2),
                        "--yes", "--lost", "3,4,5"});

@@ -189,21 +189,28 @@ replayed_store load_best(const raft::offline::examination& from,
   result.load(*from.survivors[best]).value();
   auto damaged = find_damaged_values(result.state(), false);
   std::string unread;
+  auto note_unread = [&](const std::string& path, const raft::failure& why) {
+    unread += fmt::format(" The values of {} could not be read: {}.",
+                          on_one_line(path), on_one_line(why.text));
+  };
   auto mend_from = [&](raft::offline::stopped_member& member) {
     replayed_store other{cfg.skipped, cfg.data_dir};
     if (auto ok = other.load(member))
       damaged = mend_values(result.state(), damaged, other.state());
     else
-      unread += fmt::format(" The values of {} could not be read: {}.",
-                            member.path, ok.error().text);
+      note_unread(member.path, ok.error());
   };
   for (size_t i = 0; i < from.survivors.size() && !damaged.empty(); ++i)
     if (i != best)
       mend_from(*from.survivors[i]);
-  for (auto& x : unused_folders(from.directories))
-    if (!damaged.empty())
-      if (auto member = raft::offline::stopped_member::open(x))
-        mend_from(**member);
+  for (auto& x : unused_folders(from.directories)) {
+    if (damaged.empty())
+      break;
+    if (auto member = raft::offline::stopped_member::open(x))
+      mend_from(**member);
+    else
+      note_unread(x, member.error());
+  }
   if (damaged.empty())
     return result;
   if (!without_damaged)
@@ -214,6 +221,8 @@ replayed_store load_best(const raft::offline::examination& from,
                   damaged.size(), describe_value(damaged.front()), unread)};
   for (auto& x : damaged)
     fmt::print("Left out: {}\n", describe_value(x));
+  if (!unread.empty())
+    fmt::print("Good copies may still exist.{}\n", unread);
   result.leave_out(damaged);
   return result;
 }
