@@ -26,6 +26,40 @@ struct option_access : actor_system_config {
   }
 };
 
+failure bad_setting(std::string text) {
+  return {errc::invalid_argument, std::move(text)};
+}
+
+/// Brings the list of members into its usual spelling, and checks it against the id.
+result_of<done> tidy_members(node_settings& cfg) {
+  for (auto& x : cfg.members) {
+    auto address = parse_address(x);
+    if (!address)
+      return address.error();
+    x = *address;
+  }
+  // Later members list all addresses that were ever used.
+  auto is_initial = !cfg.join && cfg.id.value <= max_members;
+  auto longest = is_initial ? max_members : max_member_id;
+  if (cfg.members.size() > longest)
+    return bad_setting(
+      fmt::format("the list of members has {} entries. At most {} are "
+                  "supported",
+                  cfg.members.size(), longest));
+  if (cfg.id.value == 0 || cfg.id.value > cfg.members.size())
+    return bad_setting(
+      fmt::format("id {} is not in the list of members. The id is the "
+                  "position in that list: 1 to {}",
+                  cfg.id.value, cfg.members.size()));
+  // Members that have joined may have the addresses of removed ones.
+  std::set<std::string> seen;
+  for (auto& x : cfg.members)
+    if (!cfg.join && !seen.insert(x).second)
+      return bad_setting(
+        fmt::format("the list of members contains {} twice", x));
+  return done{};
+}
+
 } // namespace
 
 void configure(actor_system_config& cfg) {
@@ -42,31 +76,8 @@ void configure(actor_system_config& cfg) {
 
 result_of<done> detail::tidy(node_settings& cfg) {
   constexpr size_t min_journal_bytes = 256 << 10;
-  auto bad = [](std::string text) {
-    return failure{errc::invalid_argument, std::move(text)};
-  };
-  for (auto& x : cfg.members) {
-    auto address = parse_address(x);
-    if (!address)
-      return address.error();
-    x = *address;
-  }
-  // Later members list all addresses that were ever used.
-  auto is_initial = !cfg.join && cfg.id.value <= max_members;
-  auto longest = is_initial ? max_members : max_member_id;
-  if (cfg.members.size() > longest)
-    return bad(fmt::format("the list of members has {} entries. At most {} are "
-                           "supported",
-                           cfg.members.size(), longest));
-  if (cfg.id.value == 0 || cfg.id.value > cfg.members.size())
-    return bad(fmt::format("id {} is not in the list of members. The id is the "
-                           "position in that list: 1 to {}",
-                           cfg.id.value, cfg.members.size()));
-  // Members that have joined may have the addresses of removed ones.
-  std::set<std::string> seen;
-  for (auto& x : cfg.members)
-    if (!cfg.join && !seen.insert(x).second)
-      return bad(fmt::format("the list of members contains {} twice", x));
+  if (auto ok = tidy_members(cfg); !ok)
+    return ok;
   if (!cfg.listen.empty()) {
     auto addresses = parse_listen_addresses(cfg.listen);
     if (!addresses)
@@ -76,31 +87,35 @@ result_of<done> detail::tidy(node_settings& cfg) {
   cfg.bootstrap_wait = std::clamp(cfg.bootstrap_wait, timespan{}, longest_wait);
   if (auto& x = cfg.restored;
       x && (!x->cluster || !x->first.term || !x->first.index || !x->load))
-    return bad("a restored state needs a cluster id, a first entry and a "
-               "function that loads it");
+    return bad_setting(
+      "a restored state needs a cluster id, a first entry and a "
+      "function that loads it");
   if (cfg.data_dir.empty())
-    return bad("the data directory is not set");
+    return bad_setting("the data directory is not set");
   // The working directory may change before a file is opened.
   std::error_code code;
   cfg.data_dir = std::filesystem::absolute(cfg.data_dir, code).string();
   if (code)
-    return bad("cannot find the working directory: " + code.message());
+    return bad_setting("cannot find the working directory: " + code.message());
   // So may a link. The store reports a path that cannot be resolved.
   if (auto real = std::filesystem::weakly_canonical(cfg.data_dir, code); !code)
     cfg.data_dir = real.string();
   if (cfg.journal_bytes != 0 && cfg.journal_bytes < min_journal_bytes)
-    return bad(fmt::format("a journal of {} bytes is too small. Expected at "
-                           "least 256 KiB, or 0 for none",
-                           cfg.journal_bytes));
+    return bad_setting(
+      fmt::format("a journal of {} bytes is too small. Expected at "
+                  "least 256 KiB, or 0 for none",
+                  cfg.journal_bytes));
   auto& files = cfg.tls.files;
   if (cfg.tls.peers != tls_mode::off
       && (files.certificate.empty() || files.key.empty()
           || files.authority.empty()))
-    return bad("TLS between members needs a certificate, its key, and the "
-               "authority that issues the certificates of all members");
+    return bad_setting(
+      "TLS between members needs a certificate, its key, and the "
+      "authority that issues the certificates of all members");
   if (!files.revoked.empty() && cfg.tls.peers != tls_mode::required)
-    return bad("a revocation list keeps nobody out unless TLS between members "
-               "is required");
+    return bad_setting(
+      "a revocation list keeps nobody out unless TLS between members "
+      "is required");
   return done{};
 }
 
