@@ -144,3 +144,22 @@ TEST_CASE("a signal ends a command that is the first process") {
     CHECK(parent.wait(seconds(60)).value().code == 128 + SIGTERM);
   }
 }
+
+TEST_CASE("a port for all addresses takes IPv4, even with bindv6only") {
+  // This network has only the loopback device.
+  words v6_only{"/usr/bin/unshare", "-rn", "sh", "-c",
+                "PATH=$PATH:/sbin; ip link set lo up && echo 1 "
+                R"(>/proc/sys/net/ipv6/bindv6only && exec "$0" "$@")"};
+  if (!can_have(v6_only) || !installed("/usr/bin/nsenter"))
+    return;
+  cluster servers{{.members = 1, .args = {"--host", "::"}}};
+  process member{inside(v6_only, servers.command_of(1))};
+  servers.await_in_log(1, "serves HTTP");
+  process client{
+    {{"/usr/bin/nsenter", "-t", std::to_string(member.pid()), "-U", "-n",
+      "--preserve-credentials", KVCTL_PATH, "--timeout", "30s", "put", "a",
+      "b"},
+     {"KVCTL_ENDPOINTS=127.0.0.1:" + std::to_string(servers.http_port(1))},
+     {}}};
+  CHECK(client.wait(seconds(60)).value().code == 0);
+}
