@@ -42,9 +42,7 @@ void open_requests::add(new_request&& x) {
     i->mode.kind = read_as::kind::local;
   if (is_control_request(i->kind)) {
     ++control_requests_;
-    // The successor may only seem to lead. It has to say so itself.
-    if (i->kind != open_kind::transfer)
-      settle(i);
+    settle(i);
   } else if (i->kind != open_kind::command
              && i->mode.kind != read_as::kind::linearizable) {
     begin_read(i);
