@@ -3,6 +3,7 @@
 #include "kvnode/store/user_table.hpp"
 
 #include <algorithm>
+#include <array>
 #include <random>
 #include <variant>
 
@@ -32,10 +33,11 @@ uint64_t draw_salt() {
 template <class F>
 bool by_token(const store_rights& client, F f) {
   auto end = end_of_prefix(client.prefix);
-  granted_range only{{client.prefix, end},
-                     client.role >= token_role::write ? key_access::both
-                                                      : key_access::read};
-  return client.role >= token_role::read && f(key_rights{&only, 1});
+  std::array only{key_range{client.prefix, end}};
+  key_rights rights{only, {}};
+  if (client.role >= token_role::write)
+    rights.writable = only;
+  return client.role >= token_role::read && f(rights);
 }
 
 } // namespace

@@ -4,16 +4,41 @@
 
 namespace kvnode {
 
+namespace {
+
+/// A single key has no end that it could give to the range before it.
+bool can_join(key_range first, key_range second) {
+  return first.contains(second.key)
+         || (!second.end.empty() && first.end == second.key);
+}
+
+} // namespace
+
+std::vector<key_range> without_overlaps(std::vector<key_range> xs) {
+  std::ranges::sort(xs, {}, &key_range::key);
+  std::vector<key_range> result;
+  for (auto x : xs) {
+    auto has_keys = x.contains(x.key);
+    if (result.empty() || (has_keys && !can_join(result.back(), x)))
+      result.push_back(x);
+    else if (auto& last = result.back();
+             has_keys && !last.is_open() && (x.is_open() || x.end > last.end))
+      last.end = x.end;
+  }
+  return result;
+}
+
 bool covers(key_rights rights, key_range keys, bool writes) {
   // The first key that is not covered yet.
   auto next = std::max(keys.key, every_key.key);
   std::string successor;
-  for (const auto& [own, access] : rights) {
-    if (own.key > next)
+  auto all = writes ? rights.writable : rights.readable;
+  auto later = std::ranges::upper_bound(all, next, {}, &key_range::key);
+  if (later == all.begin())
+    return false;
+  for (auto own : std::span{later - 1, all.end()}) {
+    if (!own.contains(next))
       break;
-    if (access == (writes ? key_access::read : key_access::write)
-        || !own.contains(next))
-      continue;
     if (keys.end.empty() || own.is_open())
       return true;
     if (own.end.empty())
@@ -34,11 +59,9 @@ bool allows(key_rights rights, const store_request& request) {
     return result;
   }
   if (is_any_of<grant_lease, renew_lease, revoke_lease>(request))
-    return std::ranges::any_of(rights, [](auto& x) {
-      return x.access != key_access::read;
-    });
+    return !rights.writable.empty();
   if (is_any_of<describe_lease>(request))
-    return !rights.empty();
+    return !rights.readable.empty() || !rights.writable.empty();
   // All others concern the whole store.
   return !is_any_of<user_change>(request)
          && covers(rights, every_key,

@@ -46,8 +46,14 @@ bool may_use_leases(key_rights rights, const store_request& request,
     return found == leases.all().end()
            || may_use_lease(rights, found->second, writes);
   };
-  if (auto* x = std::get_if<transaction>(&request))
-    return !has_put(*x, [&](auto& put) { return !may(put.lease, true); });
+  if (auto* x = std::get_if<transaction>(&request)) {
+    // A lease may have many keys, and many puts may name it.
+    std::set<lease_id> checked;
+    return !has_put(*x, [&](auto& put) {
+      return put.lease != 0 && checked.insert(put.lease).second
+             && !may(put.lease, true);
+    });
+  }
   if (auto* x = std::get_if<renew_lease>(&request))
     return may(x->id, true);
   if (auto* x = std::get_if<revoke_lease>(&request))
@@ -74,7 +80,7 @@ bool is_of_job(const request_sender& by, const store_request& x) {
 store_error user_table::apply(const user_change& x, raft::index_t entry) {
   std::lock_guard guard{mutex_};
   if (!x.is_about_session())
-    rights_.clear();
+    rights_ = {};
   auto result = change(x, entry);
   if (result == store_error::none)
     revision_ = std::max(revision_, entry);
@@ -349,15 +355,23 @@ const user_table::user* user_table::user_of(const request_sender& by) const {
 }
 
 key_rights user_table::rights_of(const user& x) const {
-  auto [known, is_new] = rights_.try_emplace(x.roles);
-  auto& result = known->second;
+  if (rights_.ranges > rights_cache::max_ranges)
+    rights_ = {};
+  auto [known, is_new] = rights_.by_roles.try_emplace(x.roles);
+  auto& [readable, writable] = known->second;
   if (!is_new)
-    return result;
+    return {readable, writable};
   for (const auto& name : x.roles)
-    for (const auto& [keys, access] : roles_.at(name))
-      result.push_back({{keys.first, keys.second}, access});
-  std::ranges::sort(result, {}, [](auto& y) { return y.keys.key; });
-  return result;
+    for (const auto& [keys, access] : roles_.at(name)) {
+      if (access != key_access::write)
+        readable.push_back({keys.first, keys.second});
+      if (access != key_access::read)
+        writable.push_back({keys.first, keys.second});
+    }
+  readable = without_overlaps(std::move(readable));
+  writable = without_overlaps(std::move(writable));
+  rights_.ranges += readable.capacity() + writable.capacity();
+  return {readable, writable};
 }
 
 bool user_table::may_use(const request_sender& by, key_range keys,

@@ -106,6 +106,19 @@ private:
     std::list<by_name<session>::iterator> sessions{};
   };
 
+  /// The results of `rights_of`, until the next change or until they take too much memory.
+  struct rights_cache {
+    struct lists {
+      std::vector<key_range> readable;
+      std::vector<key_range> writable;
+    };
+
+    static constexpr size_t max_ranges = max_bytes / sizeof(key_range);
+
+    std::map<decltype(account::roles), lists> by_roles;
+    size_t ranges = 0;
+  };
+
   store_error change(const user_change& x, raft::index_t entry);
   store_error enable();
   store_error add(const user_change& x, raft::index_t entry);
@@ -117,6 +130,7 @@ private:
   void end_sessions(user& of);
   std::optional<user_identity> identity_of(std::string_view name) const;
   const user* user_of(const request_sender& by) const;
+  /// The result is valid until the next call.
   key_rights rights_of(const user& x) const;
 
   mutable std::mutex mutex_;
@@ -130,9 +144,7 @@ private:
   mutable std::map<std::string, uint64_t> renewals_;
   mutable raft::time_point noted_time_{};
   mutable std::shared_ptr<stamp> next_stamp_ = std::make_shared<stamp>();
-  /// The results of `rights_of` by the names of the roles, until the next change.
-  mutable std::map<decltype(account::roles), std::vector<granted_range>>
-    rights_;
+  mutable rights_cache rights_;
 };
 
 } // namespace kvnode
