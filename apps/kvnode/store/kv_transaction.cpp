@@ -17,6 +17,10 @@ constexpr uint64_t record_overhead = 64;
 /// Comparing so many bytes of a value is one step.
 constexpr uint64_t bytes_of_step = 256;
 
+/// A command that reads a range in the past pays this for the compacted deletes on its way.
+/// It cannot count them, since members differ in how many they still have.
+constexpr uint64_t steps_for_compacted = 20'000;
+
 int64_t number_in(const stored_record& x, key_field field) {
   switch (field) {
     case key_field::writes:
@@ -170,9 +174,10 @@ private:
   void scan(const key_range& keys, version_t past, F f) {
     auto compacted = state_.history.bounds().compacted;
     auto visit = [&](stored_key& key) {
-      // Members differ in how many compacted deletes they still have.
-      if (key.newest->is_delete() && key.newest->modified() < compacted)
+      if (key.newest->is_delete() && key.newest->modified() < compacted) {
+        used_.steps += entry_ ? 0 : 1;
         return true;
+      }
       ++used_.steps;
       auto* found = version_at(key, past ? past : version_t{UINT64_MAX},
                                used_.steps);
@@ -184,6 +189,8 @@ private:
           break;
     };
     if (!keys.end.empty()) {
+      if (past && entry_ && !limits_.counts_as_before)
+        used_.steps += steps_for_compacted;
       past ? visit_from(state_.all_from(keys.key))
            : visit_from(state_.live().from(keys.key));
     } else if (auto* key = state_.find(hashed_name{keys.key});
@@ -232,6 +239,8 @@ private:
     auto asks_equality = x.relation == equal || x.relation == not_equal;
     if (asks_equality && !is_intact(found.value, raft::as_bytes(x.value)))
       return x.relation == not_equal;
+    if (!asks_equality && !limits_.counts_as_before)
+      used_.steps += found.value.size / bytes_of_step;
     try {
       auto value = peek(found);
       return !value || satisfies(*value <=> x.value, x);

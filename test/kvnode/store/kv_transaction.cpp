@@ -1,5 +1,6 @@
 #include "kvnode/store/kv_transaction.hpp"
 
+#include "kvnode/store/history_limits.hpp"
 #include "kvnode/support/store_fixture.hpp"
 
 #include <string>
@@ -266,6 +267,40 @@ TEST_CASE("a transaction that exceeds a limit is taken back") {
     CHECK(run({.result_bytes = 130, .steps = 4, .deletes = 2})
           == store_error::none);
   }
+}
+
+TEST_CASE("nested parts cannot repeat costly work without limit") {
+  store_fixture kv{true, std::make_shared<value_folder>(), kept_for_watches};
+  transaction inner;
+  SUBCASE("comparisons of large values") {
+    kv.put("a", std::string(1 << 20, 'v'));
+    inner.comparisons.assign(64, {.keys = {"a"},
+                                  .field = key_field::value,
+                                  .relation = relation::greater});
+  }
+  SUBCASE("reads that pass compacted deletes") {
+    for (auto i = 0; i < 3000; ++i)
+      kv.put("k" + std::to_string(i));
+    kv.one(delete_keys{all_keys});
+    kv.put("a");
+    auto past = kv.last;
+    kv.ask(compact_history{past});
+    kv.put("a");
+    inner.success.assign(64, read_keys{all_keys, past});
+  }
+  auto error_of = [&](size_t count, bool writes) {
+    parts xs(count, inner);
+    if (writes)
+      xs.emplace_back(put_key{"z"});
+    return kv.ask(all_of(xs)).error;
+  };
+  CHECK(error_of(63, false) == store_error::too_much);
+  INFO("members with 0.3.0 would apply it");
+  CHECK(error_of(40, true) == store_error::none);
+  kv.store.enter_version(4);
+  CHECK(error_of(40, true) == store_error::too_much);
+  for (auto writes : {false, true})
+    CHECK(error_of(2, writes) == store_error::none);
 }
 
 TEST_CASE("a page that would be too large is cut short") {

@@ -52,8 +52,9 @@ struct store_fixture {
   /// The switch is entry 1, unless `switches` is false.
   explicit store_fixture(bool switches = true,
                          std::shared_ptr<value_folder> values
-                         = std::make_shared<value_folder>())
-    : shared(std::make_shared<kv_content>(0, std::move(values))) {
+                         = std::make_shared<value_folder>(),
+                         uint64_t kept_garbage = 0)
+    : shared(std::make_shared<kv_content>(kept_garbage, std::move(values))) {
     if (switches)
       upgrade();
   }
