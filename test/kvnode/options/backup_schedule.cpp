@@ -126,6 +126,25 @@ TEST_CASE(
   CHECK_THROWS_AS(guard.check("/new-disk/backups"), std::runtime_error);
 }
 
+TEST_CASE("a link on another file system does not hide an unmount") {
+  directory_fixture x;
+  auto home = fs::canonical(x.home);
+  auto is_mounted = true;
+  mount_guard guard{[&](auto& y) {
+    return y == home / "var" || (is_mounted && y == home / "disk");
+  }};
+  auto check = [&] { guard.check(home / "var/link/member"); };
+  fs::create_directories(home / "disk/backups");
+  fs::create_directory(home / "var");
+  fs::create_symlink("../disk/backups", home / "var/link");
+  CHECK_NOTHROW(check());
+  is_mounted = false;
+  fs::remove(home / "disk/backups");
+  CHECK_THROWS_AS(check(), std::runtime_error);
+  fs::create_directory(home / "disk/backups");
+  CHECK_THROWS_AS(check(), std::runtime_error);
+}
+
 TEST_CASE("a member finds its newest backup after a restart") {
   directory_fixture x;
   auto own = x.of(1, 1);
