@@ -246,6 +246,26 @@ TEST_CASE("a backup that is restored on every machine gives one cluster") {
   CHECK(x.run("kvnode recover " + servers.data_dir(3)).says("knows most"));
 }
 
+TEST_CASE(
+  "a restored member names the addresses that differ from its restore") {
+  archived_store x{3, true};
+  auto& servers = x.servers;
+  x.put("saved", "yes");
+  await("the key in the archive",
+        [&] { return x.run("kvnode export archive").says("saved"); });
+  servers.kill_all();
+  servers.wipe(1);
+  auto list = servers.list();
+  list.replace(list.rfind(',') + 1, list.npos, "moved:9021");
+  auto restored = x.run(fmt::format(
+    "kvnode restore archive --on-every-member --data-dir {} --cluster {}",
+    servers.data_dir(1), list));
+  REQUIRE_MESSAGE(restored.code == 0, restored.output);
+  servers.start(1);
+  servers.await_in_log(1, "the restore had member 3 at moved:9021");
+  CHECK(servers.log_of(1).find("had member 2") == std::string::npos);
+}
+
 TEST_CASE("the manual's script puts any keys back into a running cluster") {
   archived_store x{1};
   std::map<std::string, std::string> keys{

@@ -140,9 +140,12 @@ describe_next_steps(const new_cluster_settings& cfg, const new_cluster& made,
                           on_one_line(made.set_aside));
   result += fmt::format(
     "Start each member as follows, and add its other options as before (ports, "
-    "TLS, tokens).\nThe certificates stay valid unless an address has changed. "
-    "In the list, a member's own\naddress stands in for the lost ones."
+    "TLS, tokens).\nThe certificates stay valid unless an address has "
+    "changed.{}"
     "\n\nMember {}, on this machine; it serves at once:\n{}",
+    std::ranges::count(cfg.members, "") > 0
+      ? " In the list, a member's own\naddress stands in for the lost ones."
+      : "",
     cfg.id.value, how_to_start(cfg, made.cluster, cfg.id, cfg.data_dir));
   size_t voters = 1;
   for (raft::server_id id{1}; id.value <= cfg.members.size(); ++id) {

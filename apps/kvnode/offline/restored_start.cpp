@@ -195,6 +195,20 @@ void note_joined(const std::string& data_dir, restore_note note,
   }
 }
 
+/// The list of the start counts, since it may correct that of the restore.
+void warn_of_other_addresses(const raft::configuration& meant,
+                             const std::vector<std::string>& given) {
+  for (auto& x : meant.members)
+    if (x.id.value <= given.size() && given[x.id.value - 1] != x.address)
+      tell(STDERR_FILENO, raft::log_level::warning,
+           fmt::format(
+             "the restore had member {0} at {1}, but --cluster has {2}, "
+             "which the new cluster may record. If that is wrong, correct "
+             "--cluster. If `kvctl member list` shows it already, also "
+             "change it with POST /members/{0}",
+             x.id.value, x.address, given[x.id.value - 1]));
+}
+
 raft::in_machine::restored_state open_restored(const raft::node_settings& cfg,
                                                const restore_note& note) {
   const auto& data_dir = cfg.data_dir;
@@ -222,6 +236,9 @@ raft::in_machine::restored_state open_restored(const raft::node_settings& cfg,
       "the "
       "list of the restore, or move it aside and restore again with this list",
       data_dir, count, cfg.members.size())};
+  // A list of one may be the default.
+  if (meant && meant->members.size() > 1)
+    warn_of_other_addresses(*meant, cfg.members);
   auto load = [source, data_dir](raft::entry_id first)
     -> raft::result_of<std::vector<raft::offline::first_state>> {
     auto store = std::make_shared<replayed_store>(std::set<raft::entry_id>{},
