@@ -2,6 +2,8 @@
 //
 // Scenes of the catalog on simulated nodes. sim_sharded.cpp has its swarm.
 
+#include "caf/raft/detail/whole_state.hpp"
+
 #include "fixtures/refusals.hpp"
 #include "fixtures/scratch_directory.hpp"
 #include "fixtures/tally.hpp"
@@ -118,6 +120,57 @@ struct refusing : typed_machine<tally> {
   }
 
   std::shared_ptr<int> left;
+};
+
+/// Keeps no snapshot ready, and writes ten bytes of one in a second.
+struct slowly_saved : typed_machine<tally_v1>, in_machine::checkpoints {
+  struct slow_view : state_view {
+    bool read(bytes& to, size_t) override {
+      return ++reads % 500 != 0 || from->read(to, 1);
+    }
+
+    std::unique_ptr<state_view> from;
+    size_t reads = 0;
+  };
+
+  std::unique_ptr<state_view> view() override {
+    bytes all;
+    for (auto x = typed_machine::view(); x->read(all, 1000);) {
+      // nop
+    }
+    auto result = std::make_unique<slow_view>();
+    result->from = std::make_unique<whole_view>(std::move(all), 1);
+    return result;
+  }
+
+  in_machine::checkpoints* own_checkpoints() override {
+    return this;
+  }
+
+  std::unique_ptr<state_view> take_checkpoint() override {
+    return typed_machine::view();
+  }
+
+  std::unique_ptr<state_loader> checkpoint_loader() override {
+    return loader();
+  }
+};
+
+/// The log of "a" begins after a checkpoint, and a snapshot takes that many seconds.
+struct with_slow_snapshots : with_group {
+  explicit with_slow_snapshots(size_t seconds)
+    : with_group(
+      {.groups = {.snapshot_entries = 4, .snapshot_keep_entries = 1}}) {
+    other_machine = [](const auto&) {
+      return std::make_unique<slowly_saved>();
+    };
+    for (auto x : sim.ids())
+      restart(x);
+    settle();
+    for (auto i = 0; i < 10; ++i)
+      use(1, "a", add{1, std::string(seconds, 'x')}).value();
+    sim.run_for(1s);
+  }
 };
 
 /// Throws at each command, and loads nothing, while the test says so.
@@ -571,6 +624,14 @@ TEST_CASE("a move copies the log and the snapshot no faster than it may") {
     CHECK(it.sim.now() - begin > 7s);
     CHECK(it.sim.now() - begin < 15s);
   }
+}
+
+TEST_CASE("a move waits while the leader writes the snapshot for it") {
+  with_slow_snapshots it{40};
+  auto begin = it.sim.now();
+  it.move_to({1, 2, 3, 4});
+  CHECK(it.sim.now() - begin > 40s);
+  CHECK(it.sim.now() - begin < 60s);
 }
 
 // -- health -------------------------------------------------------------------
@@ -1305,6 +1366,15 @@ TEST_CASE_FIXTURE(
     scratch_directory home;
     CHECK(all.save(server_id{1}, home.path + "/backup")->at(1).problem == "");
   }
+}
+
+TEST_CASE("a recovery waits while its member writes a snapshot") {
+  with_slow_snapshots it{12};
+  it.crash({2, 3});
+  it.settle();
+  it.sim.run_for(5s);
+  it.call(1, in_catalog::recover_here{"a"}).value();
+  CHECK(*it.use(1, "a", add{}) == 12);
 }
 
 TEST_CASE("a halted group is recovered up to the entry that has halted it") {

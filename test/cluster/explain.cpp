@@ -371,6 +371,14 @@ TEST_CASE("the leader tells which members are down, slow or behind") {
        x.symptoms.snapshots_sent = {{server_id{3}, 2, 9}};
      },
      "member_gets_snapshot 3"},
+    // The leader has yet to take it.
+    {leading(),
+     [](status& x) {
+       x.peers[1].state = "snapshot";
+       x.symptoms.snapshot_bytes = 0;
+     },
+     "member_gets_snapshot 3"},
+    {leading(), [](status& x) { x.symptoms.snapshot_bytes = 7; }, ""},
     // It hangs or is down meanwhile.
     {leading(),
      [](status& x) {

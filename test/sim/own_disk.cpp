@@ -134,6 +134,21 @@ struct earlier_journal : typed_machine<journal_store> {
   }
 };
 
+/// An even earlier program, whose snapshots have no indexes.
+struct journal_in_memory : earlier_journal {
+  using earlier_journal::earlier_journal;
+
+  std::unique_ptr<state_view> view() override {
+    bytes all;
+    earlier_journal::view()->read(all, 1 << 20);
+    std::istringstream in{std::string{as_text(all)}};
+    std::string lines;
+    for (std::string index, rest; in >> index && std::getline(in, rest);)
+      lines += "0" + rest + "\n";
+    return std::make_unique<whole_view>(to_bytes(lines));
+  }
+};
+
 /// What the runs have exercised.
 struct coverage {
   size_t starts_with_state = 0;
@@ -317,6 +332,49 @@ TEST_CASE("a member whose machine cannot use its checkpoint does not start") {
   sim.start(server_id{1});
   sim.run_for(1s);
   CHECK(failure.find(reason) != failure.npos);
+}
+
+TEST_CASE("a state without an index outlives the loss of its database") {
+  journal file;
+  word_clients clients;
+  cluster_settings cfg;
+  cfg.members = 1;
+  cfg.group.snapshot_entries = 1000;
+  auto is_earlier = true;
+  cfg.make_machine_of = [&](server_id,
+                            group_id) -> std::unique_ptr<state_machine> {
+    if (!is_earlier)
+      return open_journal(file);
+    return std::make_unique<journal_in_memory>(
+      [&] { return journal_store{file}; });
+  };
+  sim_cluster sim{cfg};
+  const server_id only{1};
+  auto newest = [&] { return *sim.disk(only).snapshots().newest(group_id{1}); };
+  auto take_snapshot = [&] {
+    sim.snapshot(only, group_id{1}, 1s, [](auto&) {});
+    sim.run_for(1s);
+  };
+  sim.start_all();
+  sim.run_for(3s);
+  clients.send(sim, only);
+  sim.run_for(1s);
+  take_snapshot();
+  is_earlier = false;
+  coverage seen;
+  for (auto i = 0; i < 3; ++i) {
+    sim.crash(only, crash_kind::process);
+    file = {};
+    sim.start(only);
+    sim.run_for(3s);
+    take_snapshot();
+    clients.check(sim, {only}, seen);
+  }
+  CHECK(seen.done == 3);
+  INFO("the first command makes the snapshot needless");
+  clients.send(sim, only);
+  sim.run_for(1s);
+  CHECK(newest().is_checkpoint);
 }
 
 TEST_CASE("what a durable machine has applied is committed without a leader") {

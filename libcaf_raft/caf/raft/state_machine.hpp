@@ -126,6 +126,12 @@ public:
     return 1;
   }
 
+  /// Returns false while a checkpoint could not show that the machine's disk has lost the
+  /// present state. The library then keeps a whole snapshot.
+  virtual bool can_take_checkpoint() const {
+    return true;
+  }
+
   /// Begins to make the present state durable. The view must not end before that is done, and
   /// may give no bytes meanwhile. Its bytes may differ between members. There is only one view
   /// at a time, be it this one or that of `state_machine::view`.

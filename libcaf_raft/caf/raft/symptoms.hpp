@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace caf::raft {
@@ -100,6 +101,10 @@ inline constexpr auto held_by_backup_text = "a backup has yet to save it";
 inline constexpr auto machine_is_stuck_text
   = "the state machine is stuck: it makes no progress although work waits";
 
+/// A possible `status::trouble`.
+inline constexpr std::string_view snapshot_too_large_text
+  = "the snapshot that this member needs is larger than its snapshot_map_bytes";
+
 /// What may keep a member, its group or a request waiting. `explain` draws the
 /// conclusions.
 struct symptoms {
@@ -164,13 +169,16 @@ struct symptoms {
   std::vector<group_id> stalled_senders{};
   /// Empty outside of a catalog. Unlike its id, a group's name outlasts a restore.
   std::string group_name{};
+  /// How much of the snapshot that is being taken exists so far. Empty if none has begun.
+  std::optional<uint64_t> snapshot_bytes{};
 
   CAF_RAFT_ALL_MEMBERS(is_remote, election_timeout, is_removed, is_loading,
                        connections, votes, log_waits, oldest_request,
                        query_runs, takes_snapshot, snapshot_problem,
                        transfer_to, snapshots_sent, slow_learners, list_problem,
                        is_leader_unreachable, commit_waits, is_machine_stuck,
-                       outbox, stalled_receivers, stalled_senders, group_name)
+                       outbox, stalled_receivers, stalled_senders, group_name,
+                       snapshot_bytes)
 };
 
 } // namespace caf::raft

@@ -39,7 +39,8 @@ public:
   task<result_of<done>> copy_snapshot(group_actor from, index_t at_least) {
     content_.clear();
     snapshot_request wanted{.at_least = at_least};
-    for (; !wanted.of || wanted.number < wanted.of->parts(); ++wanted.number) {
+    auto deadline = now(self) + max_wait_for_snapshot;
+    while (!wanted.of || wanted.number < wanted.of->parts()) {
       auto part = co_await fetch_snapshot_part(self, from, wanted);
       if (!part && part.error().code == errc::storage_failed)
         co_return failure{errc::rejected,
@@ -48,9 +49,12 @@ public:
                           "itself, so repeat the command"};
       if (!part)
         co_return part.error();
+      if (!part->of && at_least && part->is_under_way && now(self) < deadline)
+        continue;
       if (!part->of)
         co_return done{};
       wanted.of = part->of;
+      ++wanted.number;
       content_.insert(content_.end(), part->chunk.begin(), part->chunk.end());
     }
     auto ledger = bytes_view{content_}.first(wanted.of->ledger_size);

@@ -1,5 +1,6 @@
 #include "caf/raft/explain.hpp"
 
+#include "caf/raft/cluster/awaited_snapshot.hpp"
 #include "caf/raft/cluster/clock_offset.hpp"
 #include "caf/raft/core/lag_watch.hpp"
 #include "caf/raft/core/ledger/versions.hpp"
@@ -217,7 +218,7 @@ void outside(const status& x, findings& to) {
   else if (x.waiting_for == core::far_behind_text && !x.symptoms.is_loading)
     to.add("starting", info, "This member cannot serve yet: {}.", x.waiting_for)
       .advise("If that lasts, its disk or the network to it is too slow for "
-              "the writes.");
+              "the writes, or it waits for a snapshot. Ask the leader.");
   else if (!x.waiting_for.empty())
     to.add(x.symptoms.is_loading ? "loading_snapshot" : "starting", info,
            "This member cannot serve yet: {}.", x.waiting_for);
@@ -237,8 +238,12 @@ void disk(const status& x, findings& to) {
   if (!x.trouble.empty())
     to.add("disk_full", error, "This member cannot store writes: {}.",
            x.trouble)
-      .advise("Free space on the disk of the data directory. The member then "
-              "continues by itself.");
+      .advise(
+        x.trouble == snapshot_too_large_text
+          ? "Raise that setting, or --max-data of kvnode, and restart this "
+            "member."
+          : "Free space on the disk of the data directory. The member then "
+            "continues by itself.");
   else if (is_long(x, waits))
     to.add("disk_stuck", error,
            "The disk has stored nothing for {}, although writes wait for it.",
@@ -538,6 +543,17 @@ void followers(const status& x, findings& to) {
              "gets a snapshot: it has {} of {} parts.",
              y.to.value, y.stored, y.chunks)
         .about({y.to});
+  for (auto& y : x.peers)
+    if (auto size = awaited_snapshot_bytes(x, y.id);
+        size && !is_unreachable(x, y.id))
+      to.add(
+          "member_gets_snapshot", info,
+          "Member {} needs entries that are not in the log any more, and "
+          "waits for the snapshot that this member is taking: {} bytes so far.",
+          y.id.value, *size)
+        .advise("If the number does not rise, the state machine gives no data "
+                "for the snapshot. Move the leader.")
+        .about({y.id});
 }
 
 void member_changes(const status& x, findings& to) {

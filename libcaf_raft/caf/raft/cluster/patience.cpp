@@ -1,5 +1,6 @@
 #include "caf/raft/cluster/patience.hpp"
 
+#include "caf/raft/cluster/awaited_snapshot.hpp"
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/cluster/placement.hpp"
 #include "caf/raft/data/snapshot.hpp"
@@ -39,14 +40,15 @@ std::set<server_id> awaited_nodes(const table& state, const record& group) {
   return result;
 }
 
-std::pair<index_t, uint64_t> progress_of(const status& leader, server_id id) {
-  std::pair<index_t, uint64_t> result;
+member_progress progress_of(const status& leader, server_id id) {
+  member_progress result;
+  result.awaited_bytes = awaited_snapshot_bytes(leader, id).value_or(0);
   for (auto& x : leader.peers)
     if (x.id == id)
-      result.first = x.match_index;
+      result.match_index = x.match_index;
   for (auto& x : leader.symptoms.snapshots_sent)
     if (x.to == id)
-      result.second = x.stored;
+      result.stored_chunks = x.stored;
   return result;
 }
 
@@ -56,6 +58,10 @@ bool sends_node_heartbeats(const table& state, server_id id) {
 }
 
 std::string why_stalled(const status& leader, server_id id) {
+  if (awaited_snapshot_bytes(leader, id))
+    return fmt::format(
+      "the member waits for a snapshot that makes no progress at node {}",
+      leader.id.value);
   auto needs_snapshot = std::ranges::count(leader.symptoms.snapshots_sent, id,
                                            &snapshot_transfer::to)
                         > 0;
@@ -122,7 +128,7 @@ avoid_nodes progress_watch::look(const table& state, const record& group,
     if (before.contains(id)
         && (has_failed
             || (reached <= before.at(id).best
-                && reached.first < own.last_index)))
+                && reached.match_index < own.last_index)))
       x = before.at(id);
     if (now - x.since < patience_)
       continue;

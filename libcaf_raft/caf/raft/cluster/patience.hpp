@@ -24,10 +24,20 @@ bool follows_catalog(const status& own);
 /// Returns after how long a node reports a member that has yet to start.
 timespan patience_with_start(const options& cfg);
 
+/// How far a member has got. Later steps come first.
+struct member_progress {
+  index_t match_index;
+  /// The chunks of a snapshot that it has stored.
+  uint64_t stored_chunks = 0;
+  /// What its leader has written of the snapshot that it waits for.
+  uint64_t awaited_bytes = 0;
+
+  auto operator<=>(const member_progress&) const = default;
+};
+
 /// The furthest that a member has got, and since when it has got no further.
 struct progress_mark {
-  /// The last entry of the member, and the chunks of a snapshot that it has stored.
-  std::pair<index_t, uint64_t> best;
+  member_progress best;
   time_point since;
 };
 

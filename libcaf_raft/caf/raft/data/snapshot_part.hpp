@@ -52,6 +52,8 @@ struct snapshot_part {
   index_t at_least{};
   /// With the first part: `outbox_counts::has_exchanged`, as of the snapshot or later.
   bool has_exchanged = false;
+  /// Without `of`: the member has begun a snapshot.
+  bool is_under_way = false;
 };
 
 } // namespace caf::raft

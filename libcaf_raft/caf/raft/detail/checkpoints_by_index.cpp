@@ -21,6 +21,11 @@ public:
     // nop
   }
 
+  /// A lost database has no index either.
+  bool can_take_checkpoint() const override {
+    return static_cast<bool>(applied_index_());
+  }
+
   std::unique_ptr<state_view> take_checkpoint() override {
     auto durable = make_durable_();
     // The log is about to lose all entries up to the present one.

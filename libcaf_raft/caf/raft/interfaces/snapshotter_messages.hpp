@@ -40,6 +40,8 @@ struct chunk_received {
   errc code = errc::none;
   /// As in `receive_chunk`.
   uint64_t question = 0;
+  /// With `no_space`: the snapshot is above the node's limit, whatever the disk has.
+  bool is_too_large = false;
 };
 
 /// The applier may send the next chunk of its view.

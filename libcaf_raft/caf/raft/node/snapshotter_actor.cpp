@@ -371,7 +371,8 @@ private:
     post(self_, state.server,
          chunk_received{.head = msg.head,
                         .next = is_full ? stored : 0,
-                        .code = errc::no_space});
+                        .code = errc::no_space,
+                        .is_too_large = error.code == errc::too_large});
   }
 
   /// Finds exactly this snapshot, and keeps it readable for a while.

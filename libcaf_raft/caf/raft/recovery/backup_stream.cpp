@@ -233,7 +233,7 @@ private:
       if (wanted.of) {
         group.state = *wanted.of;
         write({group, wanted.number++, std::move(next->chunk)});
-      } else if (now(self) > last_progress_ + std::chrono::minutes(10)) {
+      } else if (now(self) > last_progress_ + max_wait_for_snapshot) {
         co_return failure{errc::overloaded, "its snapshot takes too long"};
       }
     }

@@ -245,6 +245,8 @@ void applier_state::work() {
   // Before the start, the state machine lacks the entries of the snapshot.
   report.last = started_ ? applied_.index : index_t{};
   viewing_.applied_bytes += report.bytes;
+  if (report.count > 0 && !is_halted_ && !progress_->can_take_checkpoint)
+    note_checkpoints();
   report.history_bytes
     = started_ && !is_halted_ ? machine_->bytes_of_kept_history() : 0;
   report.outbox = count_messages();

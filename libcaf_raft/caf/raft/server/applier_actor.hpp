@@ -162,6 +162,8 @@ private:
   void cannot_load(const std::string& reason);
   void end_loading();
   void start();
+  bool note_checkpoints();
+
   void begin_view_if_possible();
   void abandon_view();
   void view_piece();

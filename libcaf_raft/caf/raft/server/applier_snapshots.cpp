@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 // How the state of a state machine is saved in a snapshot and loaded from one.
@@ -210,6 +211,7 @@ void applier_state::end_loading() {
   members_ = {x.head->members_index, x.head->members};
   time_ = x.head->time;
   drop_applied();
+  note_checkpoints();
   // Clients may be waiting for entries that the snapshot covers.
   post(self_, server_,
        snapshot_loaded{x.head, ledger_.voids, count_messages()});
@@ -281,6 +283,16 @@ void applier_state::on(checkpoint_stored) {
     fail("the state machine cannot be saved", *error);
 }
 
+/// @returns Whether the machine can take a checkpoint of its present state.
+bool applier_state::note_checkpoints() {
+  auto result = true;
+  // A machine that throws here fails when it takes the checkpoint.
+  if (auto* own = machine_->own_checkpoints())
+    std::ignore = thrown_by([&] { result = own->can_take_checkpoint(); });
+  progress_->can_take_checkpoint = result;
+  return result;
+}
+
 void applier_state::begin_view_if_possible() {
   if (!started_ || loading_.head || !applied_.index || !problem_.empty())
     return;
@@ -290,9 +302,11 @@ void applier_state::begin_view_if_possible() {
   if (applied_.index < known_to_machine_ || !versions_.has(ledger_.version))
     return;
   auto wanted = std::exchange(wanted_snapshot_, {}).value();
-  auto is_checkpoint = wanted.is_checkpoint;
+  auto is_checkpoint = note_checkpoints() && wanted.is_checkpoint;
   auto* own = machine_->own_checkpoints();
   viewing_ = {};
+  progress_->viewed_bytes = 0;
+  progress_->has_begun_view = true;
   if (auto error = thrown_by_view(*progress_, [&] {
         viewing_.from = is_checkpoint ? own->take_checkpoint()
                                       : machine_->view();
@@ -366,6 +380,7 @@ void applier_state::view_piece() {
 /// Ends the view if it fails.
 void applier_state::read_view(size_t wanted) {
   std::optional<failure> postponed;
+  auto before = viewing_.content.size();
   auto error = thrown_by_view(*progress_, [&] {
     try {
       viewing_.more = viewing_.from->read(viewing_.content, wanted);
@@ -375,6 +390,7 @@ void applier_state::read_view(size_t wanted) {
     }
   });
   note_side_work();
+  progress_->viewed_bytes += viewing_.content.size() - before;
   if (error || postponed)
     viewing_ = {};
   if (error)

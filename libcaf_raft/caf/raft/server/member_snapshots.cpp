@@ -21,6 +21,14 @@ constexpr std::string_view cannot_receive_text
   = "the snapshot that this member needs cannot be stored; its disk may be "
     "full";
 
+namespace {
+
+bool cannot_receive(const std::string& problem) {
+  return problem == cannot_receive_text || problem == snapshot_too_large_text;
+}
+
+} // namespace
+
 void member_snapshots::describe(status& to, time_point now) const {
   to.snapshot = history_;
   if (newest_)
@@ -29,8 +37,10 @@ void member_snapshots::describe(status& to, time_point now) const {
     to.snapshot.age = now - *stored_at_;
   to.symptoms.is_loading = is_loading_;
   to.symptoms.takes_snapshot = begun_at_.has_value();
+  if (begun_at_ && progress_.has_begun_view)
+    to.symptoms.snapshot_bytes = progress_.viewed_bytes;
   to.symptoms.snapshot_problem = problem_;
-  if (to.trouble.empty() && problem_ == cannot_receive_text)
+  if (to.trouble.empty() && cannot_receive(problem_))
     to.trouble = problem_;
 }
 
@@ -99,9 +109,10 @@ void member_snapshots::refuse_machine(index_t log_end) const {
     {errc::storage_failed,
      fmt::format("the state machine of group {} has applied entry {} "
                  "(applied_index), but the log ends at entry {}: its state "
-                 "does not belong to this data directory. Restore the "
-                 "directory that it belongs to, or start the state machine "
-                 "with an empty state",
+                 "does not belong to this data directory. Keep its database, "
+                 "and put back the directory that it belongs to. If that is "
+                 "lost and the other members are a majority, restart this "
+                 "member with an empty directory and database",
                  env_.group.value, env_.applied_by_machine.value,
                  log_end.value)});
 }
@@ -157,7 +168,7 @@ void member_snapshots::on(const disk_space& msg, time_point now) {
 void member_snapshots::on(const entries_applied& msg, time_point now) {
   applied_ = msg.last;
   // Another leader still had the entries.
-  if (problem_ == cannot_receive_text)
+  if (cannot_receive(problem_))
     problem_.clear();
   retention_.applied(msg.count, msg.bytes, msg.history_bytes);
   if (retention_.is_due() || is_disk_short_ || lacks_checkpoint())
@@ -171,7 +182,7 @@ void member_snapshots::on(const entries_applied& msg, time_point now) {
 /// would load all of it.
 bool member_snapshots::lacks_checkpoint() const {
   return has_checkpoints_ && newest_ && !newest_->is_checkpoint && !is_loading_
-         && newest_->last.index <= applied_;
+         && newest_->last.index <= applied_ && progress_.can_take_checkpoint;
 }
 
 /// All clients that wait are answered when this snapshot ends.
@@ -188,6 +199,7 @@ void member_snapshots::take_if_due(time_point now) {
   auto is_whole = std::ranges::any_of(waiting_,
                                       [](auto& x) { return x.first.is_whole; });
   is_transient_ = has_checkpoints_ && is_whole;
+  progress_.has_begun_view = false;
   post(self_, applier_,
        take_snapshot{.is_checkpoint = has_checkpoints_ && !is_whole,
                      .is_transient = is_transient_});
@@ -284,8 +296,8 @@ void member_snapshots::close() {
 
 void member_snapshots::on(const chunk_received& msg, time_point now) {
   if (msg.code == errc::no_space)
-    problem_ = cannot_receive_text;
-  else if (msg.complete && problem_ == cannot_receive_text)
+    problem_ = msg.is_too_large ? snapshot_too_large_text : cannot_receive_text;
+  else if (msg.complete && cannot_receive(problem_))
     problem_.clear();
   // Note a newer snapshot even if it is never installed: it has replaced the
   // older one on disk.

@@ -16,13 +16,15 @@ namespace caf::raft {
 class member_snapshots {
 public:
   /// @param self Must forward every `snapshot_wake` to `on`.
-  /// @param env  Like `roles`, must outlive this object.
+  /// @param env  Like `roles` and `progress`, must outlive this object.
   /// @param draw A random number.
   member_snapshots(scheduled_actor* self, const server_setup& env,
-                   const role_host& roles, applier_actor applier, uint64_t draw)
+                   const role_host& roles, machine_progress& progress,
+                   applier_actor applier, uint64_t draw)
     : self_(self),
       env_(env),
       roles_(roles),
+      progress_(progress),
       applier_(std::move(applier)),
       retention_(draw, env.cfg) {
     enter_version(env.versions.oldest);
@@ -112,6 +114,7 @@ private:
   scheduled_actor* self_;
   const server_setup& env_;
   const role_host& roles_;
+  machine_progress& progress_;
   applier_actor applier_;
   core::retention retention_;
   index_t applied_;

@@ -25,7 +25,7 @@ server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
     forwarded_(env_, roles_, others_),
     subscribers_(self),
     subscriptions_(self, env_),
-    snapshots_(self, env_, roles_, applier_, draw()) {
+    snapshots_(self, env_, roles_, *progress_, applier_, draw()) {
   joined_.note(env_.me.id, env_.joined);
   if (env_.awaits_first_state)
     log_.emplace();

@@ -119,6 +119,11 @@ struct machine_progress {
   std::atomic<uint64_t> steps{0};
   /// Set while it makes or reads the view for a snapshot.
   std::atomic<bool> is_in_view{false};
+  /// Whether the snapshot that was requested last has begun, and what its view has given.
+  std::atomic<bool> has_begun_view{false};
+  std::atomic<uint64_t> viewed_bytes{0};
+  /// See `in_machine::checkpoints::can_take_checkpoint`.
+  std::atomic<bool> can_take_checkpoint{true};
 
   /// Only for the applier.
   void step() {

@@ -112,6 +112,7 @@ private:
     if (!later)
       co_return later.error();
     result.has_exchanged = later->symptoms.outbox.has_exchanged;
+    result.is_under_way = later->symptoms.snapshot_bytes.has_value();
     // A snapshot from the leader is stored before it is loaded.
     if (*at_least && result.of && later->applied_index < result.of->last.index)
       result.of.reset();

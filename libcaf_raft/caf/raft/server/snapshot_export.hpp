@@ -9,6 +9,9 @@
 
 namespace caf::raft {
 
+/// How long a backup or a recovery waits for a member to take its snapshot.
+inline constexpr auto max_wait_for_snapshot = std::chrono::minutes(10);
+
 /// Lets a server answer a `request_kind::feed`, if that asks for a snapshot.
 /// @returns Whether it does.
 bool export_snapshot(scheduled_actor* server, const server_setup_ptr& env,

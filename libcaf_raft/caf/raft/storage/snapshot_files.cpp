@@ -148,8 +148,10 @@ public:
                               const snapshot_head& head) override {
     return guarded([&]() -> result_of<uint64_t> {
       if (head.size > limit_)
-        return failure{errc::too_large,
-                       "the snapshot is larger than the limit"};
+        return failure{
+          errc::too_large,
+          fmt::format("the snapshot has {} bytes, but the limit is {}",
+                      head.size, limit_)};
       auto& known = groups_[group];
       if (!known.announced || !known.announced->is_same(head)) {
         begin({group, snapshot_state::received, head.last, head.checksum,

@@ -289,6 +289,11 @@ private:
 
   // After a crash, the machine must not touch its disk any more.
 
+  bool can_take_checkpoint() const override {
+    return onlooker_.has_crashed()
+           || machine_->own_checkpoints()->can_take_checkpoint();
+  }
+
   std::unique_ptr<state_view> take_checkpoint() override {
     if (onlooker_.has_crashed())
       return nullptr;
