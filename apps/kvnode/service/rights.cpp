@@ -34,10 +34,10 @@ template <class F>
 bool by_token(const store_rights& client, F f) {
   auto end = end_of_prefix(client.prefix);
   std::array only{key_range{client.prefix, end}};
-  key_rights rights{only, {}};
+  granted_keys own{only, {}};
   if (client.role >= token_role::write)
-    rights.writable = only;
-  return client.role >= token_role::read && f(rights);
+    own.writable = only;
+  return client.role >= token_role::read && f(key_rights{&own, 1});
 }
 
 } // namespace

@@ -12,6 +12,11 @@ bool can_join(key_range first, key_range second) {
          || (!second.end.empty() && first.end == second.key);
 }
 
+/// @pre They overlap or touch.
+bool reaches_further(key_range x, key_range y) {
+  return !y.is_open() && (x.is_open() || x.end > y.end);
+}
+
 } // namespace
 
 std::vector<key_range> without_overlaps(std::vector<key_range> xs) {
@@ -21,9 +26,21 @@ std::vector<key_range> without_overlaps(std::vector<key_range> xs) {
     auto has_keys = x.contains(x.key);
     if (result.empty() || (has_keys && !can_join(result.back(), x)))
       result.push_back(x);
-    else if (auto& last = result.back();
-             has_keys && !last.is_open() && (x.is_open() || x.end > last.end))
-      last.end = x.end;
+    else if (has_keys && reaches_further(x, result.back()))
+      result.back().end = x.end;
+  }
+  return result;
+}
+
+const key_range* range_with(key_rights rights, std::string_view key,
+                            bool writes) {
+  const key_range* result = nullptr;
+  for (const auto& x : rights) {
+    auto all = writes ? x.writable : x.readable;
+    auto later = std::ranges::upper_bound(all, key, {}, &key_range::key);
+    if (later != all.begin() && later[-1].contains(key)
+        && (result == nullptr || reaches_further(later[-1], *result)))
+      result = &later[-1];
   }
   return result;
 }
@@ -32,18 +49,12 @@ bool covers(key_rights rights, key_range keys, bool writes) {
   // The first key that is not covered yet.
   auto next = std::max(keys.key, every_key.key);
   std::string successor;
-  auto all = writes ? rights.writable : rights.readable;
-  auto later = std::ranges::upper_bound(all, next, {}, &key_range::key);
-  if (later == all.begin())
-    return false;
-  for (auto own : std::span{later - 1, all.end()}) {
-    if (!own.contains(next))
-      break;
-    if (keys.end.empty() || own.is_open())
+  while (const auto* own = range_with(rights, next, writes)) {
+    if (keys.end.empty() || own->is_open())
       return true;
-    if (own.end.empty())
-      successor = std::string{own.key} + '\0';
-    next = own.end.empty() ? successor : own.end;
+    if (own->end.empty())
+      successor = std::string{own->key} + '\0';
+    next = own->end.empty() ? successor : own->end;
     if (!keys.contains(next))
       return true;
   }
@@ -59,9 +70,12 @@ bool allows(key_rights rights, const store_request& request) {
     return result;
   }
   if (is_any_of<grant_lease, renew_lease, revoke_lease>(request))
-    return !rights.writable.empty();
+    return std::ranges::any_of(rights,
+                               [](auto& x) { return !x.writable.empty(); });
   if (is_any_of<describe_lease>(request))
-    return !rights.readable.empty() || !rights.writable.empty();
+    return std::ranges::any_of(rights, [](auto& x) {
+      return !x.readable.empty() || !x.writable.empty();
+    });
   // All others concern the whole store.
   return !is_any_of<user_change>(request)
          && covers(rights, every_key,

@@ -12,11 +12,13 @@ namespace kvnode {
 /// Numbered as in etcd.
 enum class key_access : uint8_t { read, write, both };
 
-/// Each list is as `without_overlaps` returns it.
-struct key_rights {
+/// The keys of one role or token. Each list is as `without_overlaps` returns it.
+struct granted_keys {
   std::span<const key_range> readable;
   std::span<const key_range> writable;
 };
+
+using key_rights = std::span<const granted_keys>;
 
 constexpr key_range every_key{{"\0", 1}, {"\0", 1}};
 
@@ -24,7 +26,11 @@ constexpr key_range every_key{{"\0", 1}, {"\0", 1}};
 /// empty only if `xs` is.
 std::vector<key_range> without_overlaps(std::vector<key_range> xs);
 
-/// Returns whether the ranges together have all these keys. Logarithmic in their number.
+/// Returns the range with this key that reaches furthest; null if there is none.
+const key_range* range_with(key_rights rights, std::string_view key,
+                            bool writes);
+
+/// Returns whether the ranges together have all these keys.
 bool covers(key_rights rights, key_range keys, bool writes);
 
 /// Decides all that does not depend on the state of the store.

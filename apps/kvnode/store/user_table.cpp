@@ -25,18 +25,27 @@ std::vector<std::string> names_of(const Map& xs) {
   return result;
 }
 
+std::vector<key_range> ranges_of(const user_table::role& x, bool writes) {
+  std::vector<key_range> result;
+  for (const auto& [keys, access] : x)
+    if (access != (writes ? key_access::read : key_access::write))
+      result.push_back({keys.first, keys.second});
+  return without_overlaps(std::move(result));
+}
+
 /// A user needs the right to all keys of a lease, and to those that its owner may add.
 bool may_use_lease(key_rights rights, const stored_lease& x, bool writes) {
   if (!x.owner.empty()
       && !covers(rights, {x.owner, end_of_prefix(x.owner)}, writes))
     return false;
-  return x.keys.empty()
-         || covers(rights,
-                   {*x.keys.begin(), std::string{*x.keys.rbegin()} + '\0'},
-                   writes)
-         || std::ranges::all_of(x.keys, [&](auto key) {
-              return covers(rights, {key}, writes);
-            });
+  // One step for each range, since a lease may have very many keys.
+  for (auto i = x.keys.begin(); i != x.keys.end();) {
+    const auto* own = range_with(rights, *i, writes);
+    if (own == nullptr || own->is_open())
+      return own != nullptr;
+    i = own->end.empty() ? std::next(i) : x.keys.lower_bound(own->end);
+  }
+  return true;
 }
 
 bool may_use_leases(key_rights rights, const store_request& request,
@@ -80,7 +89,7 @@ bool is_of_job(const request_sender& by, const store_request& x) {
 store_error user_table::apply(const user_change& x, raft::index_t entry) {
   std::lock_guard guard{mutex_};
   if (!x.is_about_session())
-    rights_ = {};
+    rights_.clear();
   auto result = change(x, entry);
   if (result == store_error::none)
     revision_ = std::max(revision_, entry);
@@ -354,24 +363,19 @@ const user_table::user* user_table::user_of(const request_sender& by) const {
            : nullptr;
 }
 
-key_rights user_table::rights_of(const user& x) const {
-  if (rights_.ranges > rights_cache::max_ranges)
-    rights_ = {};
-  auto [known, is_new] = rights_.by_roles.try_emplace(x.roles);
-  auto& [readable, writable] = known->second;
-  if (!is_new)
-    return {readable, writable};
-  for (const auto& name : x.roles)
-    for (const auto& [keys, access] : roles_.at(name)) {
-      if (access != key_access::write)
-        readable.push_back({keys.first, keys.second});
-      if (access != key_access::read)
-        writable.push_back({keys.first, keys.second});
+std::vector<granted_keys> user_table::rights_of(const user& x) const {
+  std::vector<granted_keys> result;
+  result.reserve(x.roles.size());
+  for (const auto& name : x.roles) {
+    auto [known, is_new] = rights_.try_emplace(name);
+    auto& [readable, writable] = known->second;
+    if (is_new) {
+      readable = ranges_of(roles_.at(name), false);
+      writable = ranges_of(roles_.at(name), true);
     }
-  readable = without_overlaps(std::move(readable));
-  writable = without_overlaps(std::move(writable));
-  rights_.ranges += readable.capacity() + writable.capacity();
-  return {readable, writable};
+    result.push_back({readable, writable});
+  }
+  return result;
 }
 
 bool user_table::may_use(const request_sender& by, key_range keys,

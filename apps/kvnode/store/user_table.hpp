@@ -106,17 +106,10 @@ private:
     std::list<by_name<session>::iterator> sessions{};
   };
 
-  /// The results of `rights_of`, until the next change or until they take too much memory.
-  struct rights_cache {
-    struct lists {
-      std::vector<key_range> readable;
-      std::vector<key_range> writable;
-    };
-
-    static constexpr size_t max_ranges = max_bytes / sizeof(key_range);
-
-    std::map<decltype(account::roles), lists> by_roles;
-    size_t ranges = 0;
+  /// What `granted_keys` points to.
+  struct joined_ranges {
+    std::vector<key_range> readable;
+    std::vector<key_range> writable;
   };
 
   store_error change(const user_change& x, raft::index_t entry);
@@ -130,8 +123,7 @@ private:
   void end_sessions(user& of);
   std::optional<user_identity> identity_of(std::string_view name) const;
   const user* user_of(const request_sender& by) const;
-  /// The result is valid until the next call.
-  key_rights rights_of(const user& x) const;
+  std::vector<granted_keys> rights_of(const user& x) const;
 
   mutable std::mutex mutex_;
   std::atomic<bool> is_enabled_ = false;
@@ -144,7 +136,8 @@ private:
   mutable std::map<std::string, uint64_t> renewals_;
   mutable raft::time_point noted_time_{};
   mutable std::shared_ptr<stamp> next_stamp_ = std::make_shared<stamp>();
-  mutable rights_cache rights_;
+  /// Of the roles that were used since the last change.
+  mutable by_name<joined_ranges> rights_;
 };
 
 } // namespace kvnode
