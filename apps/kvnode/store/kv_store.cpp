@@ -349,7 +349,10 @@ std::optional<store_result> kv_store::on(const transaction& x,
   limits.result_bytes = std::min(limits.result_bytes, state().limits().result);
   limits.sorted_bytes = std::max(state().limits().memory / 4,
                                  state().limits().result);
-  limits.counts_as_before = entry.index && content_->version() < 4;
+  // Only members with version 4 tell this limit. Unlike the version, it is part of the
+  // state, so the replay of an archive knows it, too.
+  limits.counts_as_before = entry.index
+                            && state().limits().memory == UINT64_MAX;
   value_access values{entry.reader};
   if (answers_)
     limits.page_bytes = answers_->limit();

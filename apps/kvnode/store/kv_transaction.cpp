@@ -21,6 +21,10 @@ constexpr uint64_t bytes_of_step = 256;
 /// It cannot count them, since members differ in how many they still have.
 constexpr uint64_t steps_for_compacted = 20'000;
 
+/// Reading a value costs about this much. It counts once a request has read more values than
+/// the store has, so that one pass over small values is not refused.
+constexpr uint64_t steps_of_rereading = 16;
+
 int64_t number_in(const stored_record& x, key_field field) {
   switch (field) {
     case key_field::writes:
@@ -135,6 +139,9 @@ public:
       return std::nullopt;
     if (error != store_error::none)
       return store_result{.error = error};
+    // A large compaction leaves far more deletes than `steps_for_compacted` pays for.
+    if (entry_ && reads_past_ranges_)
+      content_.collect_garbage(SIZE_MAX);
     if (writes_ > 0)
       writer_.emplace(content_, entry_,
                       writes_ == 1 ? kv_writer::extent::one_key
@@ -163,6 +170,11 @@ private:
            || used_.sorted_bytes > limits_.sorted_bytes;
   }
 
+  /// For work that 0.3.0 does not count.
+  void add_newer_steps(uint64_t count) {
+    used_.steps += limits_.counts_as_before ? 0 : count;
+  }
+
   version_t newest() const {
     return writer_ && writer_->has_changes() ? entry_
                                              : state_.history.bounds().newest;
@@ -189,8 +201,8 @@ private:
           break;
     };
     if (!keys.end.empty()) {
-      if (past && entry_ && !limits_.counts_as_before)
-        used_.steps += steps_for_compacted;
+      if (past && entry_)
+        add_newer_steps(steps_for_compacted);
       past ? visit_from(state_.all_from(keys.key))
            : visit_from(state_.live().from(keys.key));
     } else if (auto* key = state_.find(hashed_name{keys.key});
@@ -239,8 +251,8 @@ private:
     auto asks_equality = x.relation == equal || x.relation == not_equal;
     if (asks_equality && !is_intact(found.value, raft::as_bytes(x.value)))
       return x.relation == not_equal;
-    if (!asks_equality && !limits_.counts_as_before)
-      used_.steps += found.value.size / bytes_of_step;
+    if (!asks_equality)
+      add_newer_steps(found.value.size / bytes_of_step);
     try {
       auto value = peek(found);
       return !value || satisfies(*value <=> x.value, x);
@@ -252,7 +264,9 @@ private:
     }
   }
 
-  store_error plan(const read_keys& x, part_result&) const {
+  store_error plan(const read_keys& x, part_result&) {
+    reads_past_ranges_ = reads_past_ranges_
+                         || (x.revision && !x.keys.end.empty());
     return check_revision(state_, x.revision);
   }
 
@@ -312,6 +326,8 @@ private:
         return true;
       if (x.sort_by == key_field::value)
         used_.steps += found.value.size / bytes_of_step;
+      if (!is_in_key_order(x))
+        add_newer_steps(found.key.size() / bytes_of_step);
       auto bytes = found.key.size() + (x.keys_only ? 0 : found.value.size);
       needed += record_overhead + bytes;
       if (may_cut && needed > std::min(limits_.page_bytes, limits_.result_bytes)
@@ -441,6 +457,8 @@ private:
 
   /// Reads a value that the effect of the transaction depends on.
   std::optional<std::string_view> peek(const stored_record& x) {
+    if (++values_read_ > state_.live().size())
+      add_newer_steps(steps_of_rereading);
     auto result = values_.reader.peek(state_, x);
     lacks_input_ = lacks_input_ || !result;
     return result;
@@ -484,6 +502,8 @@ private:
   /// Above one if it may write several keys.
   size_t writes_ = 0;
   uint64_t ending_leases_ = 0;
+  uint64_t values_read_ = 0;
+  bool reads_past_ranges_ = false;
   bool lacks_input_ = false;
   bool is_result_lost_ = false;
   std::optional<kv_writer> writer_;

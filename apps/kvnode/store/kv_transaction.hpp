@@ -23,7 +23,7 @@ struct transaction_limits {
   uint64_t page_bytes = UINT64_MAX;
   /// The values that a read holds at once in order to sort by them.
   uint64_t sorted_bytes = UINT64_MAX;
-  /// Counts steps as 0.3.0 does, which leaves out some work. For commands before version 4.
+  /// Counts steps as 0.3.0 does, which leaves out some work. For commands until all members are updated.
   bool counts_as_before = false;
 };
 

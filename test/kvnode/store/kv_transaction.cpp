@@ -278,6 +278,19 @@ TEST_CASE("nested parts cannot repeat costly work without limit") {
                                   .field = key_field::value,
                                   .relation = relation::greater});
   }
+  SUBCASE("comparisons of many small values") {
+    for (auto i = 0; i < 300; ++i)
+      kv.put("k" + std::to_string(i));
+    inner.comparisons.assign(
+      64, {.keys = {"k", "l"}, .field = key_field::value, .value = "v"});
+  }
+  SUBCASE("sorted reads of long keys") {
+    for (auto i = 0; i < 300; ++i)
+      kv.put(std::string(4000, 'k') + std::to_string(i));
+    read_keys asked{.keys = all_keys, .limit = 1};
+    asked.descending = true;
+    inner.success.assign(64, asked);
+  }
   SUBCASE("reads that pass compacted deletes") {
     for (auto i = 0; i < 3000; ++i)
       kv.put("k" + std::to_string(i));
@@ -297,10 +310,27 @@ TEST_CASE("nested parts cannot repeat costly work without limit") {
   CHECK(error_of(63, false) == store_error::too_much);
   INFO("members with 0.3.0 would apply it");
   CHECK(error_of(40, true) == store_error::none);
-  kv.store.enter_version(4);
+  kv.ask(member_record{raft::server_id{1}, "one", {}, {.by_memory = 1 << 30}});
   CHECK(error_of(40, true) == store_error::too_much);
   for (auto writes : {false, true})
     CHECK(error_of(2, writes) == store_error::none);
+}
+
+TEST_CASE(
+  "a command frees compacted deletes before it reads a range in the past") {
+  store_fixture kv;
+  for (auto i = 0; i < 20'000; ++i)
+    kv.put("k" + std::to_string(i));
+  kv.one(delete_keys{all_keys});
+  kv.put("a");
+  auto past = kv.last;
+  kv.ask(compact_history{past});
+  kv.put("a");
+  auto& deleted = kv.shared->state()->deleted();
+  REQUIRE(deleted.size() > 1000);
+  auto result = kv.ask(all_of({read_keys{all_keys, past}, put_key{"z"}}));
+  CHECK(keys_in(result.transaction.parts.at(0)) == "a");
+  CHECK(deleted.size() == 0);
 }
 
 TEST_CASE("a page that would be too large is cut short") {
