@@ -1,5 +1,7 @@
 #include "kvnode/store/kv_transaction.hpp"
 
+#include "kvnode/store/past_keys.hpp"
+
 #include <algorithm>
 #include <compare>
 #include <optional>
@@ -16,10 +18,6 @@ constexpr uint64_t record_overhead = 64;
 
 /// Comparing so many bytes of a value is one step.
 constexpr uint64_t bytes_of_step = 256;
-
-/// A command that reads a range in the past pays this for the compacted deletes on its way.
-/// It cannot count them, since members differ in how many they still have.
-constexpr uint64_t steps_for_compacted = 20'000;
 
 /// Reading a value costs about this much. It counts once a request has read more values than
 /// the store has, so that one pass over small values is not refused.
@@ -139,9 +137,6 @@ public:
       return std::nullopt;
     if (error != store_error::none)
       return store_result{.error = error};
-    // A large compaction leaves far more deletes than `steps_for_compacted` pays for.
-    if (entry_ && reads_past_ranges_)
-      content_.collect_garbage(SIZE_MAX);
     if (writes_ > 0)
       writer_.emplace(content_, entry_,
                       writes_ == 1 ? kv_writer::extent::one_key
@@ -184,30 +179,29 @@ private:
   /// @param past A revision before the newest; zero: the present.
   template <class F>
   void scan(const key_range& keys, version_t past, F f) {
-    auto compacted = state_.history.bounds().compacted;
     auto visit = [&](stored_key& key) {
-      if (key.newest->is_delete() && key.newest->modified() < compacted) {
-        used_.steps += entry_ ? 0 : 1;
-        return true;
-      }
       ++used_.steps;
       auto* found = version_at(key, past ? past : version_t{UINT64_MAX},
                                used_.steps);
       return found == nullptr || f(key, found->record(key.name()));
     };
-    auto visit_from = [&](auto at) {
-      for (; auto* key = at.get(); at.next())
-        if (is_exhausted() || !keys.contains(key->name()) || !visit(*key))
-          break;
+    auto goes_on_after = [&](stored_key* key) {
+      return key != nullptr && !is_exhausted() && keys.contains(key->name())
+             && visit(*key);
     };
-    if (!keys.end.empty()) {
-      if (past && entry_)
-        add_newer_steps(steps_for_compacted);
-      past ? visit_from(state_.all_from(keys.key))
-           : visit_from(state_.live().from(keys.key));
-    } else if (auto* key = state_.find(hashed_name{keys.key});
-               key != nullptr && !is_exhausted()) {
-      visit(*key);
+    if (keys.end.empty()) {
+      if (auto* key = state_.find(hashed_name{keys.key});
+          key != nullptr && !past_.is_gone(*key))
+        goes_on_after(key);
+    } else if (!past) {
+      for (auto at = state_.live().from(keys.key); goes_on_after(at.get());)
+        at.next();
+    } else {
+      for (auto at = state_.all_from(keys.key); !is_exhausted(); at.next()) {
+        past_.skip_gone(at, keys);
+        if (!goes_on_after(at.get()))
+          break;
+      }
     }
   }
 
@@ -264,9 +258,7 @@ private:
     }
   }
 
-  store_error plan(const read_keys& x, part_result&) {
-    reads_past_ranges_ = reads_past_ranges_
-                         || (x.revision && !x.keys.end.empty());
+  store_error plan(const read_keys& x, part_result&) const {
     return check_revision(state_, x.revision);
   }
 
@@ -387,6 +379,7 @@ private:
 
   void run(const put_key& x, part_result& result) {
     hashed_name name{x.key};
+    past_.note_put(x.key);
     auto* key = state_.find(name);
     stored_record old;
     if (key != nullptr && is_live(key->newest))
@@ -495,6 +488,7 @@ private:
   const store_clock& clock_;
   transaction_limits limits_;
   request_sender by_;
+  past_keys past_{state_};
   transaction_limits used_{.result_bytes = 0,
                            .steps = 0,
                            .deletes = 0,
@@ -503,7 +497,6 @@ private:
   size_t writes_ = 0;
   uint64_t ending_leases_ = 0;
   uint64_t values_read_ = 0;
-  bool reads_past_ranges_ = false;
   bool lacks_input_ = false;
   bool is_result_lost_ = false;
   std::optional<kv_writer> writer_;

@@ -1,6 +1,5 @@
 #include "kvnode/store/kv_transaction.hpp"
 
-#include "kvnode/store/history_limits.hpp"
 #include "kvnode/support/store_fixture.hpp"
 
 #include <string>
@@ -270,7 +269,7 @@ TEST_CASE("a transaction that exceeds a limit is taken back") {
 }
 
 TEST_CASE("nested parts cannot repeat costly work without limit") {
-  store_fixture kv{true, std::make_shared<value_folder>(), kept_for_watches};
+  store_fixture kv;
   transaction inner;
   SUBCASE("comparisons of large values") {
     kv.put("a", std::string(1 << 20, 'v'));
@@ -291,16 +290,6 @@ TEST_CASE("nested parts cannot repeat costly work without limit") {
     asked.descending = true;
     inner.success.assign(64, asked);
   }
-  SUBCASE("reads that pass compacted deletes") {
-    for (auto i = 0; i < 3000; ++i)
-      kv.put("k" + std::to_string(i));
-    kv.one(delete_keys{all_keys});
-    kv.put("a");
-    auto past = kv.last;
-    kv.ask(compact_history{past});
-    kv.put("a");
-    inner.success.assign(64, read_keys{all_keys, past});
-  }
   auto error_of = [&](size_t count, bool writes) {
     parts xs(count, inner);
     if (writes)
@@ -314,23 +303,6 @@ TEST_CASE("nested parts cannot repeat costly work without limit") {
   CHECK(error_of(40, true) == store_error::too_much);
   for (auto writes : {false, true})
     CHECK(error_of(2, writes) == store_error::none);
-}
-
-TEST_CASE(
-  "a command frees compacted deletes before it reads a range in the past") {
-  store_fixture kv;
-  for (auto i = 0; i < 20'000; ++i)
-    kv.put("k" + std::to_string(i));
-  kv.one(delete_keys{all_keys});
-  kv.put("a");
-  auto past = kv.last;
-  kv.ask(compact_history{past});
-  kv.put("a");
-  auto& deleted = kv.shared->state()->deleted();
-  REQUIRE(deleted.size() > 1000);
-  auto result = kv.ask(all_of({read_keys{all_keys, past}, put_key{"z"}}));
-  CHECK(keys_in(result.transaction.parts.at(0)) == "a");
-  CHECK(deleted.size() == 0);
 }
 
 TEST_CASE("a page that would be too large is cut short") {

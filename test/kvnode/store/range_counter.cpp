@@ -162,7 +162,7 @@ TEST_CASE("the steps of a command do not depend on earlier queries") {
     kv.one(asked);
     value_reader reader;
     return run_with(reader, *kv.shared, {.success = {asked}}, kv.last + 1,
-                    {.steps = steps, .counts_as_before = true})
+                    {.steps = steps})
              .error
            == store_error::none;
   };
