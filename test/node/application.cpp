@@ -365,6 +365,22 @@ TEST_CASE("a thread that is no actor asks a group and waits for the answer") {
   CHECK(refused.error().text != "");
 }
 
+TEST_CASE("an actor system ends although a thread that has asked goes on") {
+  std::promise<result_of<int64_t>> answer;
+  std::promise<void> system_has_ended;
+  auto has_answer = answer.get_future();
+  auto has_ended = system_has_ended.get_future();
+  auto it = std::make_unique<one_node<counter>>();
+  auto worker = std::async(std::launch::async, [&] {
+    answer.set_value(ask(it->group, add{5}));
+    return has_ended.wait_for(60s);
+  });
+  CHECK(has_answer.get().value() == 5);
+  it = nullptr;
+  system_has_ended.set_value();
+  CHECK(worker.get() == std::future_status::ready);
+}
+
 namespace {
 
 void add_five(caf::event_based_actor* self, const group_of<counter>& group,

@@ -2,9 +2,9 @@
 
 #include "caf/raft/compat/actor_api.hpp"
 #include "caf/raft/compat/message_count.hpp"
+#include "caf/raft/compat/waiting_actor.hpp"
 
 #include <caf/detail/behavior_impl.hpp>
-#include <caf/scoped_actor.hpp>
 
 #if CAF_MAJOR_VERSION < 1
 #  include <caf/others.hpp>
@@ -150,7 +150,8 @@ behavior behavior_before(std::function<bool(const any_message&)> first,
 expected<caf::message> await_answer(const actor& to, caf::message request) {
   expected<caf::message> result{caf::message{}};
   auto fail = [&](const caf::error& why) { result = why; };
-  scoped_actor self{to.home_system()};
+  waiting_actor waiter{to.home_system()};
+  auto& self = waiter.self;
 #if CAF_MAJOR_VERSION >= 1
   self->mail(std::move(request))
     .request(to, infinite)

@@ -1,12 +1,11 @@
 #include "caf/raft/handle/coroutines.hpp"
 
+#include "caf/raft/compat/waiting_actor.hpp"
 #include "caf/raft/support/headroom.hpp"
 
 #include "caf/raft/assert.hpp"
 #include "caf/raft/data/deadline.hpp"
 #include "caf/raft/detail/thrown_by.hpp"
-
-#include <caf/scoped_actor.hpp>
 
 #include <cstdlib>
 
@@ -80,9 +79,9 @@ void await_actor(actor_system& sys,
     throw_failure(ok.error());
   if (auto ok = check_headroom(/* descriptors */ 0, /* threads */ 2); !ok)
     throw_failure(ok.error());
-  scoped_actor waiter{sys};
+  waiting_actor waiter{sys};
   // Detached, since the caller may occupy the only thread of the scheduler.
-  waiter->wait_for(
+  waiter.self->wait_for(
     sys.spawn<detached>([&begin](event_based_actor* self) { begin(self); }));
 }
 

@@ -1,5 +1,6 @@
 #include "caf/raft/recovery.hpp"
 
+#include "caf/raft/compat/waiting_actor.hpp"
 #include "caf/raft/entry_ids.hpp"
 #include "caf/raft/offline/replayed_group.hpp"
 #include "caf/raft/storage/directory.hpp"
@@ -151,7 +152,8 @@ outcome await_outcome(const group_actor& group, request_kind kind,
                       bytes payload) {
   // A large state takes long to load.
   constexpr auto patience = std::chrono::minutes(10);
-  scoped_actor self{group.home_system()};
+  detail::waiting_actor waiter{group.home_system()};
+  auto& self = waiter.self;
   post_from_outside(group, submit{request_id{1}, kind, std::move(payload),
                                   patience, actor_cast<client_actor>(self)});
   outcome result;

@@ -1,12 +1,12 @@
 #include "caf/raft/remote_group.hpp"
 
+#include "caf/raft/compat/waiting_actor.hpp"
 #include "caf/raft/remote/client_port.hpp"
 #include "caf/raft/remote/group_router.hpp"
 #include "caf/raft/remote/remote_client.hpp"
 #include "caf/raft/remote/shared_connections.hpp"
 
 #include <caf/io/middleman.hpp>
-#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 
 #include <memory>
@@ -18,7 +18,8 @@ namespace {
 /// Blocks until the member has read its log.
 /// @returns None if the group has ended, or is one of another process.
 group_id id_of_group(const published_group& group) {
-  scoped_actor self{group.home_system()};
+  detail::waiting_actor waiter{group.home_system()};
+  auto& self = waiter.self;
   auto me = actor_cast<receiver_of<status_report, stopped>>(self);
   post_from_outside(group, get_status{request_id{}, me});
   group->attach_functor([me] { post_from_outside(me, stopped{}); });
