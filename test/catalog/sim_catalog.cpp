@@ -122,6 +122,21 @@ struct refusing : typed_machine<tally> {
   std::shared_ptr<int> left;
 };
 
+/// Cannot begin a snapshot while the test says so.
+struct postponing : typed_machine<tally_v1> {
+  explicit postponing(const bool* flag) : postpones(flag) {
+    // nop
+  }
+
+  std::unique_ptr<state_view> view() override {
+    if (*postpones)
+      throw in_machine::snapshot_postponed{"no room for a copy", true};
+    return typed_machine::view();
+  }
+
+  const bool* postpones;
+};
+
 /// Keeps no snapshot ready, and writes ten bytes of one in a second.
 struct slowly_saved : typed_machine<tally_v1>, in_machine::checkpoints {
   struct slow_view : state_view {
@@ -1104,6 +1119,25 @@ TEST_CASE_FIXTURE(with_group,
   sim.at(sim.now() + 1s, [this] { crash({4}); });
   CHECK(!all.save(server_id{4}, home.path + "/backup"));
   CHECK(std::filesystem::file_size(home.path + "/backup") > 0);
+}
+
+TEST_CASE("a view that cannot begin fails the backup, but not its group") {
+  scratch_directory home;
+  auto postpones = true;
+  with_group it;
+  it.other_machine = [&](const auto&) {
+    return std::make_unique<postponing>(&postpones);
+  };
+  for (auto x : it.sim.ids())
+    it.restart(x);
+  it.settle();
+  auto problem = [&] {
+    return it.all.save(server_id{1}, home.path + "/backup")->at(0).problem;
+  };
+  CHECK(problem().ends_with("no room for a copy"));
+  CHECK(*it.use(1, "a", add{}) == 2);
+  postpones = false;
+  CHECK(problem() == "");
 }
 
 TEST_CASE("a backup does not wait for a group in which no member runs") {

@@ -24,8 +24,8 @@ class timer_table;
 /// regularly on the machine's thread, and keeps the function until it has repeated the call.
 using disk_wait = std::function<bool()>;
 
-/// A view throws this if it cannot go on at present, as on a full disk. The snapshot fails and
-/// is tried again later. Any other exception stops the member.
+/// Throw this if a view or a checkpoint cannot begin or go on at present, as on a full disk. The
+/// snapshot fails and is tried again later. Any other exception stops the member.
 struct snapshot_postponed : std::runtime_error {
   explicit snapshot_postponed(const std::string& why, bool lacks_space = false)
     : std::runtime_error(why),

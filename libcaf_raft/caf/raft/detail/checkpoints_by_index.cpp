@@ -42,10 +42,8 @@ public:
       if (auto found = applied_index_(); found < durable)
         throw std::runtime_error{fmt::format(
           "its database had made entry {} durable, but ends at entry {}. Put "
-          "the database back; salvage and recovery need a copy of it. If it is "
-          "lost and the other members are a majority, restart this member with "
-          "an empty directory and database",
-          durable.value, found.value)};
+          "the database back; salvage and recovery need a copy of it. {}",
+          durable.value, found.value, new_database_advice)};
     });
   }
 

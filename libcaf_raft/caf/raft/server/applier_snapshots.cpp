@@ -42,11 +42,26 @@ chunk_ptr take_chunk(bytes& from) {
   return result;
 }
 
+struct view_trouble {
+  /// The machine has failed.
+  std::optional<std::string> error;
+  /// Only this snapshot has.
+  std::optional<failure> postponed;
+};
+
 /// Calls the state machine for a snapshot, such that the server notices if that blocks.
 template <class F>
-std::optional<std::string> thrown_by_view(machine_progress& progress, F f) {
+view_trouble call_view(machine_progress& progress, F f) {
+  view_trouble result;
   progress.is_in_view = true;
-  auto result = thrown_by(f);
+  result.error = thrown_by([&] {
+    try {
+      f();
+    } catch (const in_machine::snapshot_postponed& x) {
+      result.postponed
+        = {x.is_disk_full ? errc::no_space : errc::storage_failed, x.what()};
+    }
+  });
   progress.is_in_view = false;
   return result;
 }
@@ -307,12 +322,16 @@ void applier_state::begin_view_if_possible() {
   viewing_ = {};
   progress_->viewed_bytes = 0;
   progress_->has_begun_view = true;
-  if (auto error = thrown_by_view(*progress_, [&] {
-        viewing_.from = is_checkpoint ? own->take_checkpoint()
-                                      : machine_->view();
-      }))
+  auto [error, postponed] = call_view(*progress_, [&] {
+    viewing_.from = is_checkpoint ? own->take_checkpoint() : machine_->view();
+  });
+  if (error)
     return fail("the state machine cannot be saved", *error);
   note_side_work();
+  if (postponed) {
+    env_.say.warning("cannot take a snapshot: " + postponed->text);
+    return post(self_, server_, snapshot_taken{*postponed});
+  }
   if (!viewing_.from)
     return post(self_, server_,
                 snapshot_taken{failure{errc::rejected,
@@ -379,15 +398,9 @@ void applier_state::view_piece() {
 
 /// Ends the view if it fails.
 void applier_state::read_view(size_t wanted) {
-  std::optional<failure> postponed;
   auto before = viewing_.content.size();
-  auto error = thrown_by_view(*progress_, [&] {
-    try {
-      viewing_.more = viewing_.from->read(viewing_.content, wanted);
-    } catch (const in_machine::snapshot_postponed& x) {
-      postponed = {x.is_disk_full ? errc::no_space : errc::storage_failed,
-                   x.what()};
-    }
+  auto [error, postponed] = call_view(*progress_, [&] {
+    viewing_.more = viewing_.from->read(viewing_.content, wanted);
   });
   note_side_work();
   progress_->viewed_bytes += viewing_.content.size() - before;

@@ -3,6 +3,7 @@
 #include "caf/raft/core/membership.hpp"
 #include "caf/raft/core/snapshots.hpp"
 #include "caf/raft/data/deadline.hpp"
+#include "caf/raft/detail/checkpoints_by_index.hpp"
 
 #include <fmt/format.h>
 
@@ -110,11 +111,9 @@ void member_snapshots::refuse_machine(index_t log_end) const {
      fmt::format("the state machine of group {} has applied entry {} "
                  "(applied_index), but the log ends at entry {}: its state "
                  "does not belong to this data directory. Keep its database, "
-                 "and put back the directory that it belongs to. If that is "
-                 "lost and the other members are a majority, restart this "
-                 "member with an empty directory and database",
-                 env_.group.value, env_.applied_by_machine.value,
-                 log_end.value)});
+                 "and put back the directory that it belongs to. {}",
+                 env_.group.value, env_.applied_by_machine.value, log_end.value,
+                 detail::new_database_advice)});
 }
 
 // -- taking a snapshot --------------------------------------------------------
