@@ -171,7 +171,7 @@ std::string_view to_string(store_error x) {
       return "this revision is in the future";
     case store_error::too_much:
       return "the request reads or deletes too much: use a smaller limit or "
-             "range";
+             "range, and get a very large value by its key alone";
     case store_error::denied:
       return "the token may not use this lease or these keys";
     case store_error::no_space:

@@ -391,12 +391,16 @@ raft::result_of<nlohmann::json> parse_strictly(std::string_view text) {
     if (depth > max_json_depth)
       throw invalid_body{"the body is nested too deeply"};
     if (++elements > max_json_elements)
-      throw invalid_body{"the body has too many elements"};
+      throw invalid_body{fmt::format(
+        "the body has too many elements: at most {}", max_json_elements)};
     if (event == event_t::object_start || event == event_t::array_start)
       objects.resize(static_cast<size_t>(depth) + 1);
     if (event == event_t::object_start) {
       if (++objects.back() > max_json_list)
-        throw invalid_body{"a list in the body has too many elements"};
+        throw invalid_body{
+          fmt::format("a list in the body has too many elements: at most {}, "
+                      "whatever --max-txn-ops is. Use etcd's API for more",
+                      max_json_list)};
       fields.push_back(0);
     }
     if (event == event_t::key)
