@@ -371,7 +371,18 @@ TEST_CASE("an actor system ends although a thread that has asked goes on") {
   auto has_answer = answer.get_future();
   auto has_ended = system_has_ended.get_future();
   auto it = std::make_unique<one_node<counter>>();
+  auto has_other_system = false;
+  SUBCASE("that has used no other system") {
+    // nop
+  }
+  SUBCASE("that has a system of its own") {
+    has_other_system = true;
+  }
   auto worker = std::async(std::launch::async, [&] {
+    caf::actor_system_config cfg;
+    std::optional<caf::actor_system> other;
+    if (has_other_system)
+      other.emplace(cfg);
     answer.set_value(ask(it->group, add{5}));
     return has_ended.wait_for(60s);
   });

@@ -12,11 +12,11 @@ namespace caf::raft::detail {
 struct logger_release {
 #if CAF_MAJOR_VERSION < 1
   ~logger_release() {
-    if (!had_logger)
+    if (caf::logger::current_logger() != before)
       caf::logger::set_current_actor_system(nullptr);
   }
 
-  bool had_logger = caf::logger::current_logger() != nullptr;
+  const caf::logger* before = caf::logger::current_logger();
 #endif
 };
 
