@@ -641,6 +641,27 @@ TEST_CASE_FIXTURE(placed, "a voter that does not catch up is no copy") {
   }
 }
 
+TEST_CASE_FIXTURE(placed, "a voter is not blamed for its leader's snapshot") {
+  create("123");
+  status leader;
+  leader.id = server_id{1};
+  leader.role = role_name::leader;
+  leader.last_index = index_t{100};
+  leader.peers = {{server_id{3}, {}, {}, "snapshot"}};
+  SUBCASE("that gives no bytes") {
+    leader.symptoms.snapshot_bytes = 0;
+  }
+  SUBCASE("that has failed") {
+    leader.symptoms.snapshot_problem = "no room";
+  }
+  in_catalog::stall_watch watch{{}};
+  watch.look(state, state.at("0"), leader, {});
+  auto news = watch.look(state, state.at("0"), leader, time_point{} + 11s);
+  CHECK(news.value()
+          .voters.at(server_id{3})
+          .starts_with("the member waits for a snapshot"));
+}
+
 TEST_CASE("a member that stays broken is replaced if another one works") {
   for (auto [faults, expected] : {std::pair{"h--", "123>234 too_few_members;"},
                                   {"f--", "123>234 too_few_members;"},

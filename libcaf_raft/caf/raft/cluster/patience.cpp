@@ -58,10 +58,12 @@ bool sends_node_heartbeats(const table& state, server_id id) {
 }
 
 std::string why_stalled(const status& leader, server_id id) {
-  if (awaited_snapshot_bytes(leader, id))
-    return fmt::format(
-      "the member waits for a snapshot that makes no progress at node {}",
-      leader.id.value);
+  auto& own = leader.symptoms;
+  if (awaits_snapshot(leader, id)
+      && (own.snapshot_bytes || !own.snapshot_problem.empty()))
+    return fmt::format("the member waits for a snapshot that makes no progress "
+                       "at node {}: run kvctl explain for this group there",
+                       leader.id.value);
   auto needs_snapshot = std::ranges::count(leader.symptoms.snapshots_sent, id,
                                            &snapshot_transfer::to)
                         > 0;
