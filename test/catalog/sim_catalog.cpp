@@ -171,6 +171,22 @@ struct slowly_saved : typed_machine<tally_v1>, in_machine::checkpoints {
   }
 };
 
+/// Has room for only one loaded state.
+struct cramped : slowly_saved {
+  cramped(group_id own, std::set<group_id>* all) : id(own), databases(all) {
+    // nop
+  }
+
+  std::unique_ptr<state_loader> loader_of_version(uint64_t version) override {
+    if (!databases->insert(id).second)
+      throw std::runtime_error{"the disk is full"};
+    return typed_machine::loader_of_version(version);
+  }
+
+  group_id id;
+  std::set<group_id>* databases;
+};
+
 /// The log of "a" begins after a checkpoint, and a snapshot takes that many seconds.
 struct with_slow_snapshots : with_group {
   explicit with_slow_snapshots(size_t seconds)
@@ -1280,6 +1296,34 @@ TEST_CASE("a restore that is cut short leaves the old group or the new one") {
     sums.insert(*it.use(2, "a", total{}));
   }
   CHECK(sums == std::set<int64_t>{1, 2});
+}
+
+TEST_CASE("a restored member needs no more room than the trial before it") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  std::set<group_id> databases;
+  auto can_drop = true;
+  with_group it{{.members = 1, .on_drop = [&](group_id x) {
+                   if (!can_drop)
+                     throw std::runtime_error{"the files are in use"};
+                   databases.erase(x);
+                 }}};
+  it.all.save(server_id{1}, path).value();
+  it.use(1, "a", add{}).value();
+  it.other_machine = [&](const auto& group) {
+    return std::make_unique<cramped>(group.id, &databases);
+  };
+  it.restart(server_id{5});
+  it.settle();
+  SUBCASE("the copy of the trial is deleted") {
+    it.all.restore(server_id{5}, path, {.replace = true}).value();
+    CHECK(*it.use(1, "a", total{}) == 1);
+  }
+  SUBCASE("nothing is replaced if that fails") {
+    can_drop = false;
+    CHECK(!it.all.restore(server_id{5}, path, {.replace = true}));
+    CHECK(*it.use(1, "a", total{}) == 2);
+  }
 }
 
 TEST_CASE("what a factory has made for an interrupted restore is dropped") {

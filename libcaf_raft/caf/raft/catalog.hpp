@@ -47,6 +47,7 @@ struct options {
   /// Called before this node deletes its data of a group that was removed or has
   /// moved away, and after the state machine is destroyed: for a machine with a
   /// disk of its own. Called again if the process ends before the data is gone.
+  /// With `make_durable`, also deletes the copy that a restore has loaded on trial.
   std::function<void(group_id)> on_drop{};
   placement_rules placement{};
   /// Nodes that may fail together have the same zone, such as the name of their rack.

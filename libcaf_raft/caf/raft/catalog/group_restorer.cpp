@@ -20,6 +20,7 @@ public:
     entered_ = at.enter();
     if (!entered_)
       throw std::runtime_error{"the node is stopped"};
+    group_ = group.id;
     machine_ = at.make(group);
     loader_ = machine_->loader_of_version(saved.state.version);
     ledger_size_ = saved.state.ledger_size;
@@ -49,6 +50,15 @@ public:
     return found->messages.has_exchanged() || found->messages.last_cut;
   }
 
+  /// The member loads the state again. Over this copy, that could fail for lack of space.
+  void drop_database(const host& at) {
+    if (machine_->own_checkpoints() == nullptr || !at.cfg.on_drop)
+      return;
+    loader_ = nullptr;
+    machine_ = nullptr;
+    at.cfg.on_drop(group_);
+  }
+
   /// The member may need the same files.
   void end() {
     loader_ = nullptr;
@@ -58,6 +68,7 @@ public:
 
 private:
   std::shared_ptr<void> entered_;
+  group_id group_;
   std::unique_ptr<state_machine> machine_;
   std::unique_ptr<state_loader> loader_;
   uint64_t ledger_size_ = 0;
@@ -236,6 +247,8 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
       // A long load must not fail the health check.
       at.running->set_call(std::nullopt);
       trial->add(chunk ? bytes_view{*chunk} : bytes_view{}, is_last);
+      if (is_last)
+        trial->drop_database(at);
       return is_last && trial->has_messages();
     });
   auto ok = co_await call;
