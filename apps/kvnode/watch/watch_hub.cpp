@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <compare>
 #include <tuple>
 #include <utility>
 
@@ -68,6 +69,12 @@ bool concerns(const watch_topic& x, const stored_key_change& change) {
          && key_range{x.key, x.end}.contains(change.now.key);
 }
 
+/// Returns whether both are changes of one kind and revision, in the order of their keys.
+bool continues_run(const stored_key_change& x, const stored_key_change& next) {
+  return x.now.modified == next.now.modified
+         && x.is_delete() == next.is_delete() && x.now.key < next.now.key;
+}
+
 size_t weight_of(const watch_topic& x) {
   return 1 + (x.key.size() + x.end.size()) / 256;
 }
@@ -85,9 +92,9 @@ bool watch_hub::topic_order::operator()(const watch_topic& x,
     return std::tie(z.key, z.end, z.wants_puts, z.wants_deletes,
                     z.wants_previous, z.wants_values, z.batch_bytes);
   };
-  if (x.encode != y.encode)
-    return std::less<>{}(x.encode, y.encode);
-  return fields(x) < fields(y);
+  auto order = fields(x) <=> fields(y);
+  return std::is_eq(order) ? std::less<>{}(x.encode, y.encode)
+                           : std::is_lt(order);
 }
 
 // -- the set of watches -------------------------------------------------------
@@ -258,9 +265,18 @@ void watch_hub::report_progress() {
 
 void watch_hub::follow_history() {
   size_t steps = 0;
-  auto read = changes_->read(
-    head_, [&](const stored_key_change& x) { steps += note(x); },
-    [&] { return steps < most_steps; });
+  size_t before_run = 0;
+  stored_key_change last;
+  auto each = [&](const stored_key_change& x) {
+    if (!continues_run(last, x))
+      before_run = steps;
+    // Thousands of ranges may share a prefix, and a delete may have a million keys with it.
+    // The rest of such a run costs less in one pass over all feeds.
+    steps += steps - before_run > feeds_.size() ? note_after(last.now.key, x)
+                                                : note(x);
+    last = x;
+  };
+  auto read = changes_->read(head_, each, [&] { return steps < most_steps; });
   if (read.compacted != version_t{})
     skip_to(read.compacted);
   else
@@ -270,29 +286,42 @@ void watch_hub::follow_history() {
 /// @returns The number of steps that it took.
 size_t watch_hub::note(const stored_key_change& change) {
   size_t steps = 1;
-  auto revision = change.now.modified;
   for (auto [length, count] : prefix_lengths_) {
     if (length > change.now.key.size())
       break;
     auto [i, last] = index_.equal_range(change.now.key.substr(0, length));
-    for (++steps; i != last; ++i, ++steps) {
-      auto& x = *i->second;
-      if ((!x.hits.empty() && x.hits.back() == revision)
-          || !concerns(*x.topic, change))
-        continue;
-      if (x.hits.size() == most_hits) {
-        x.hits_from = x.hits[most_hits / 2];
-        x.hits.erase(x.hits.begin(), x.hits.begin() + most_hits / 2);
-      }
-      x.hits.push_back(revision);
-      while (!x.current.empty()) {
-        auto& y = *x.current.front();
-        y.next_ = std::max(y.next_, revision);
-        make_due(y);
-      }
-    }
+    for (++steps; i != last; ++i, ++steps)
+      note_hit(*i->second, change);
   }
   return steps;
+}
+
+/// As `note`, for the change after that of `key` in a run. A range that begins earlier and has
+/// this change has that one, too.
+size_t watch_hub::note_after(std::string_view key,
+                             const stored_key_change& change) {
+  size_t steps = 1;
+  for (auto i = feeds_.upper_bound(key);
+       i != feeds_.end() && i->first.key <= change.now.key; ++i, ++steps)
+    note_hit(i->second, change);
+  return steps;
+}
+
+void watch_hub::note_hit(feed& x, const stored_key_change& change) {
+  auto revision = change.now.modified;
+  if ((!x.hits.empty() && x.hits.back() == revision)
+      || !concerns(*x.topic, change))
+    return;
+  if (x.hits.size() == most_hits) {
+    x.hits_from = x.hits[most_hits / 2];
+    x.hits.erase(x.hits.begin(), x.hits.begin() + most_hits / 2);
+  }
+  x.hits.push_back(revision);
+  while (!x.current.empty()) {
+    auto& y = *x.current.front();
+    y.next_ = std::max(y.next_, revision);
+    make_due(y);
+  }
 }
 
 /// Changes were forgotten before the hub saw them, as when the member has loaded

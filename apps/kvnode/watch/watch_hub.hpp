@@ -137,8 +137,15 @@ public:
 private:
   friend class watch;
 
+  /// By the first key.
   struct topic_order {
+    using is_transparent = void;
+
     bool operator()(const watch_topic& x, const watch_topic& y) const;
+
+    bool operator()(std::string_view key, const watch_topic& y) const {
+      return key < y.key;
+    }
   };
 
   /// The watches of one topic. Each is in one of the four lists.
@@ -194,6 +201,8 @@ private:
 
   void follow_history();
   size_t note(const stored_key_change& change);
+  size_t note_after(std::string_view key, const stored_key_change& change);
+  void note_hit(feed& x, const stored_key_change& change);
   void skip_to(version_t oldest);
   version_t skip_quiet(const feed& x, version_t from) const;
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <deque>
 #include <functional>
@@ -191,6 +192,52 @@ TEST_CASE_FIXTURE(hub_fixture, "a watch gets the changes of its topic") {
   settle();
   for (size_t i = 0; i < std::size(table); ++i)
     CHECK(sinks[i].text == table[i].second);
+}
+
+TEST_CASE("each range gets its part of a revision with long runs of keys") {
+  for (unsigned seed = 1; seed <= 200; ++seed) {
+    CAPTURE(seed);
+    std::mt19937 random{seed};
+    auto name = [](auto n) { return fmt::format("{:03}", n); };
+    hub_fixture it;
+    std::vector<watch_topic> topics;
+    for (int i = 0; i < 20; ++i) {
+      auto first = random() % 300;
+      std::array ends{std::string{}, std::string(1, '\0'),
+                      name(first + 1 + random() % 9), name(first + 100)};
+      topics.push_back({.key = name(first),
+                        .end = ends.at(random() % ends.size()),
+                        .wants_puts = random() % 3 != 0,
+                        .wants_deletes = random() % 3 != 0});
+      it.add(topics.back());
+    }
+    it.settle();
+    std::vector<std::string> expected(topics.size());
+    // A run may go on with the other kind of change, or in the next revision.
+    auto next = random() % 300;
+    for (int revision = 0; revision < 3; ++revision) {
+      std::vector<std::string> changes;
+      for (int run = 0; run < 3; ++run) {
+        auto is_delete = random() % 2 == 0;
+        if (random() % 3 == 0)
+          next = random() % 300;
+        for (auto n = random() % 40; n > 0; --n, next += 1 + random() % 2) {
+          auto key = name(next);
+          changes.push_back(is_delete ? "-" + key : key);
+          for (size_t i = 0; i < topics.size(); ++i)
+            if (auto& x = topics[i];
+                (is_delete ? x.wants_deletes : x.wants_puts)
+                && key_range{x.key, x.end}.contains(key))
+              expected[i] += fmt::format("{}@{} ", changes.back(),
+                                         it.history->newest.value + 2);
+        }
+      }
+      it.history->write(std::move(changes));
+    }
+    it.settle();
+    for (size_t i = 0; i < topics.size(); ++i)
+      REQUIRE(it.sinks[i].text == expected[i]);
+  }
 }
 
 TEST_CASE_FIXTURE(hub_fixture, "a start in the future stays in the future") {
