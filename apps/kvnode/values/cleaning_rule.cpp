@@ -58,6 +58,9 @@ bool must_replace(const file_usage& x, bool is_tight, bool shrinks) {
 bool must_end_tail(const file_usage& x, uint64_t live_bytes, uint64_t least,
                    bool is_tight) {
   auto garbage = x.size - x.live;
+  // Only a file that has ended gets rid of that list, which may be far larger than the values.
+  if (x.list_of_dead > least)
+    return true;
   // After a large delete, the tail may be larger than all that is left.
   return x.must_go || (is_tight && garbage > least / 4)
          || (garbage > x.live && garbage > 2 * least

@@ -14,6 +14,8 @@ struct file_usage {
   uint64_t live = 0;
   /// It has to be replaced, however full it is.
   bool must_go = false;
+  /// The memory for the list of its released values.
+  uint64_t list_of_dead = 0;
 };
 
 /// Neighbors from `first` up to `end`, without it.

@@ -145,7 +145,8 @@ bool value_store::choose_sources() {
   auto is_tight = folder_->is_tight();
   auto ends_tail = false;
   for (auto& [position, x] : segments_) {
-    file_usage usage{x.size, x.stored_bytes - x.dead_bytes, x.is_lost};
+    file_usage usage{x.size, x.stored_bytes - x.dead_bytes, x.is_lost,
+                     x.dead.size() * sizeof(value_range)};
     live += usage.live;
     if (position == tail_position_) {
       ends_tail = must_end_tail(usage, live, cfg_.least_file_bytes, is_tight);

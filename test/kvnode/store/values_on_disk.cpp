@@ -221,6 +221,19 @@ TEST_CASE("a file that no checkpoint has listed goes when it is cleaned") {
   CHECK(files.size() < 50'000);
 }
 
+TEST_CASE("the last file ends before its dead values take much memory") {
+  memory_values files;
+  member_process x{files};
+  // Together, they are far from filling a file.
+  for (auto i = 0; i < 2000; ++i) {
+    x.kv.put("flag", "x");
+    if (i % 100 == 0)
+      x.forget_history();
+  }
+  x.take_checkpoint();
+  CHECK(files.named.rbegin()->first > 1);
+}
+
 TEST_CASE("the files follow the size of the keys and their history") {
   memory_values files;
   member_process x{files};
