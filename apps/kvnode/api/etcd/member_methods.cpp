@@ -313,27 +313,22 @@ void serve_status(rpc& call, pb::Empty&) {
   });
 }
 
-/// An alarm ends with its cause, so DEACTIVATE answers that it has ended none.
-void serve_alarms(rpc& call, pb::AlarmRequest& x) {
-  if (x.action() == pb::AlarmRequest::ACTIVATE)
-    return call.fail({grpc_code::unimplemented,
-                      "kvnode raises and ends its alarms by itself"});
+namespace {
+
+pb::AlarmResponse list_of_alarms(const rpc& call,
+                                 pb::AlarmMember::AlarmType wanted) {
   const auto& facts = call.start().facts;
-  pb::AlarmResponse response;
-  call.fill(*response.mutable_header(), {});
-  if (x.action() == pb::AlarmRequest::DEACTIVATE)
-    return call.reply(response);
+  pb::AlarmResponse result;
+  call.fill(*result.mutable_header(), {});
   for (auto type : alarms_of(facts)) {
-    if (x.alarm() != pb::AlarmMember::NONE && x.alarm() != type)
+    if (wanted != pb::AlarmMember::NONE && wanted != type)
       continue;
-    auto& alarm = *response.add_alarms();
+    auto& alarm = *result.add_alarms();
     alarm.set_memberid(facts.member.value);
     alarm.set_alarm(type);
   }
-  call.reply(response);
+  return result;
 }
-
-namespace {
 
 /// People compare the hashes of members, so all hash alike while some run 0.3.0.
 hash_store hash_request(const rpc& call, version_t revision = {}) {
@@ -342,6 +337,22 @@ hash_store hash_request(const rpc& call, version_t revision = {}) {
 }
 
 } // namespace
+
+/// An alarm ends with its cause, so DEACTIVATE answers that it has ended none.
+void serve_alarms(rpc& call, pb::AlarmRequest& x) {
+  if (x.action() == pb::AlarmRequest::ACTIVATE)
+    return call.fail({grpc_code::unimplemented,
+                      "kvnode raises and ends its alarms by itself"});
+  auto response = list_of_alarms(call, x.alarm());
+  if (x.action() == pb::AlarmRequest::DEACTIVATE)
+    response.clear_alarms();
+  else if (response.alarms().empty())
+    // A member that is behind may not know that the store is full.
+    return call.catch_up([&call, wanted = x.alarm()] {
+      call.reply(list_of_alarms(call, wanted));
+    });
+  call.reply(response);
+}
 
 void serve_hash(rpc& call, pb::Empty&) {
   call.reply_after<pb::HashResponse>(hash_request(call),

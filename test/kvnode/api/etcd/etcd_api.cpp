@@ -479,6 +479,14 @@ TEST_CASE_FIXTURE(api_fixture, "answers have the fields of etcd 3.6") {
           .starts_with("501 "));
 }
 
+TEST_CASE_FIXTURE(api_fixture,
+                  "only a member that has caught up denies alarms") {
+  failure = raft::errc::no_leader;
+  CHECK(post("maintenance/alarm", "").starts_with("503 "));
+  CHECK(post("maintenance/alarm", R"({"action":"DEACTIVATE"})")
+          .starts_with("200 "));
+}
+
 TEST_CASE_FIXTURE(api_fixture, "a newcomer does not pass for a voter") {
   CHECK(post("maintenance/status", "").starts_with("503 "));
   status.cluster.value = 1;

@@ -106,6 +106,7 @@ TEST_CASE_FIXTURE(probe_fixture,
                                {{raft::server_id{1}, 5}, {facts->member, 6}}}});
     CHECK(get("/readyz/data_corruption") == "200 ok\n");
   }
+  failure = raft::errc::no_leader;
   open("/etcdserverpb.Maintenance/Alarm");
   deliver(pb::AlarmRequest{});
   pb::AlarmResponse response;

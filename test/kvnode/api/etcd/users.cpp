@@ -313,6 +313,7 @@ TEST_CASE_FIXTURE(users_fixture,
     renew_channel();
     running = methods({.path = path, .certified_name = "probe"}, *channel);
     deliver(pb::Empty{});
+    channel->settle();
     return channel->end;
   };
   CHECK(code_of("/etcdserverpb.KV/Range") == grpc_code::permission_denied);
@@ -531,7 +532,7 @@ TEST_CASE_FIXTURE(unknowing_fixture,
       answered.push_back(x.method);
   }
   CHECK(fmt::format("{}", fmt::join(answered, " "))
-        == "MemberList Status Alarm Downgrade Check Watch");
+        == "MemberList Status Downgrade Check Watch");
 }
 
 TEST_CASE_FIXTURE(unknowing_fixture,
