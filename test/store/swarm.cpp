@@ -149,6 +149,36 @@ TEST_CASE("an idle cluster without leases adds no entries") {
   CHECK(sim.rules().committed_entries(only_group) == before);
 }
 
+TEST_CASE("an outage does not age the history") {
+  tally seen;
+  store_cluster cluster{1, {.age = 60s}, seen};
+  auto& sim = cluster.sim;
+  sim.start_all();
+  sim.run_for(5s);
+  cluster.ask(sim.leader(), transaction{.success = {put_key{"a", "1"}}});
+  cluster.ask(sim.leader(), transaction{.success = {put_key{"a", "2"}}});
+  sim.run_for(5s);
+  SUBCASE("without a leader") {
+    for (auto from : sim.ids())
+      for (auto to : sim.ids())
+        if (from != to)
+          sim.network().cut(from, to);
+    sim.run_for(100s);
+    sim.network().mend_all();
+  }
+  SUBCASE("of all processes") {
+    for (auto id : sim.ids())
+      sim.pause(id);
+    sim.run_for(100s);
+    for (auto id : sim.ids())
+      sim.resume(id);
+  }
+  sim.run_for(40s);
+  CHECK(seen["compaction by age"] == 0);
+  sim.run_for(30s);
+  CHECK(seen["compaction by age"] > 0);
+}
+
 TEST_CASE("after an election, all members report the same time left") {
   tally seen;
   store_cluster cluster{1, {}, seen};

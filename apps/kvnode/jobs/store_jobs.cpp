@@ -398,7 +398,13 @@ public:
 
   /// Followers note the times of revisions, too, since they may become the leader.
   void note_revision() {
-    rule_.note(ctx_.now(), ctx_.cfg.changes->present().newest);
+    // Clients may be unable to resume their watches without a leader, or while this process is
+    // paused. So such time does not age the history.
+    auto now = ctx_.now();
+    auto passed = now - std::exchange(noted_at_, now);
+    if (ctx_.news.has_leader)
+      time_ += std::min<raft::timespan>(passed, 2 * pause_when_idle);
+    rule_.note(time_, ctx_.cfg.changes->present().newest);
   }
 
   void run() {
@@ -429,6 +435,9 @@ private:
   }
 
   history_rule rule_{ctx_.cfg.history};
+  raft::time_point noted_at_{};
+  /// The clock of `rule_`.
+  raft::time_point time_{};
   uint64_t bytes_ = 0;
   cluster_limits limits_;
 };
