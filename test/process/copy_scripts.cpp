@@ -130,8 +130,15 @@ TEST_CASE("restoring fails unless every key is written") {
   auto member = serve(servers);
   operator_home home;
   CHECK(home.run({"restore.sh", member}) != 0);
-  home.write("backup.json", R"({"items":[{"key":"a","val)");
-  CHECK(home.run({"restore.sh", member}) != 0);
+  const std::string first = R"({"items":[{"key":"a","value":""}],"next":"b"})";
+  const std::string last = R"({"items":[{"key":"b","value":""}]})";
+  const std::string hole = "\n" + std::string(50, '\0') + "\n";
+  for (const auto& damaged : {std::string{}, first.substr(0, 20), first,
+                              hole + last, first + hole + last}) {
+    home.write("backup.json", damaged);
+    CHECK(home.run({"restore.sh", member}) != 0);
+  }
+  CHECK(servers.client(1).get("/kv/a").status == 404);
   home.write("backup.json", R"({"items":[{"key":"large","value":")"
                               + std::string(4000, 'x')
                               + R"("},{"key":"small","value":"aGk="}]})");
@@ -149,4 +156,27 @@ TEST_CASE("restoring fails unless every key is written") {
   servers.kill(1);
   CHECK(home.run({"restore.sh", member}) == 1);
   CHECK(home.run({"backup.sh", member}) != 0);
+}
+
+TEST_CASE("a backup that fails does not spoil another one that is under way") {
+  if (!has_tools())
+    return;
+  cluster servers{{.members = 1}};
+  auto member = serve(servers);
+  // Each fills a page.
+  for (const auto* key : {"/kv/a", "/kv/b"})
+    REQUIRE(servers.client(1).put(key, std::string(1 << 20, 'x')).status
+            == 204);
+  operator_home home;
+  // The second run begins between two pages of the first one.
+  home.write("both.sh", R"(
+    curl() {
+      [[ $* == *start=%62* ]] && bash backup.sh "$MEMBER" --no-such-option 2>second
+      command curl "$@"
+    }
+    export -f curl
+    MEMBER=$1 bash backup.sh "$1")");
+  CHECK(home.run({"both.sh", member}) == 0);
+  CHECK(home.read("second") != "");
+  CHECK(home.read("backup.json").starts_with("{"));
 }
