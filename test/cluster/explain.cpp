@@ -167,6 +167,12 @@ TEST_CASE("a full disk is told from one that hangs") {
   });
 }
 
+TEST_CASE("free space does not help with a snapshot above the limit") {
+  auto x = leading();
+  x.trouble = snapshot_too_large_text;
+  CHECK(explain(x).at(0).advice.starts_with("Raise that setting"));
+}
+
 TEST_CASE("a certificate is renewed in time, and connections are encrypted") {
   auto x = healthy();
   auto with = [&](std::chrono::hours left) {

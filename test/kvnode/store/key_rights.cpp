@@ -62,6 +62,34 @@ TEST_CASE("ranges that overlap or touch become one") {
   CHECK(merged[0].end == "f");
 }
 
+TEST_CASE("grants of different kinds add up for what both allow") {
+  using op = user_change::op_t;
+  constexpr std::array kinds{key_access::read, key_access::write,
+                             key_access::both};
+  for (auto low : kinds)
+    for (auto high : kinds) {
+      user_table users;
+      for (user_change x :
+           {user_change{op::add_user, "root"},
+            {op::grant_role, "root", "root"},
+            {op::enable},
+            {op::add_user, "ann"},
+            {op::add_role, "one"},
+            {op::grant_role, "ann", "one"},
+            {op::grant_range, "one", "a", "c", static_cast<uint64_t>(low)},
+            {op::grant_range, "one", "b", "d", static_cast<uint64_t>(high)}})
+        REQUIRE(users.apply(x, raft::index_t{1}) == store_error::none);
+      request_sender ann{.user = "ann", .since = raft::index_t{1}};
+      for (auto writes : {false, true}) {
+        auto other = writes ? key_access::read : key_access::write;
+        CHECK(users.may_use(ann, {"a", "d"}, writes)
+              == (low != other && high != other));
+        CHECK(users.may_use(ann, {"b", "c"}, writes)
+              == (low != other || high != other));
+      }
+    }
+}
+
 TEST_CASE("a user may use a lease if the roles have each of its keys") {
   using op = user_change::op_t;
   user_table users;
