@@ -45,10 +45,10 @@ void add_damage_finding(const value_damage& values,
                                              : std::to_string(values.damaged))
          + " of the values on the disk of this member are damaged. It refuses "
            "reads that need them.",
-       "Keep the other members running: it gets the values from them, unless "
-       "it runs with --repair off, or their --max-value is too small for a "
-       "value. If you "
-       "have copied or moved its files, stop it, put the right files back, and "
+       "Keep the other members running, since it gets the values from them. "
+       "That fails with --repair off, and for values above their --max-value. "
+       "If you have copied or moved its files, stop it, put the right files "
+       "back, and "
        "start it. If no member has the values, write each key that its log "
        "names twice, and then compact the history."});
   else if (values.extent != damage_extent::none)
