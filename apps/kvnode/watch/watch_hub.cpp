@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <compare>
 #include <tuple>
 #include <utility>
 
@@ -69,10 +68,10 @@ bool concerns(const watch_topic& x, const stored_key_change& change) {
          && key_range{x.key, x.end}.contains(change.now.key);
 }
 
-/// Returns whether both are changes of one kind and revision, in the order of their keys.
-bool continues_run(const stored_key_change& x, const stored_key_change& next) {
-  return x.now.modified == next.now.modified
-         && x.is_delete() == next.is_delete() && x.now.key < next.now.key;
+bool has_one_of(const watch_topic& x,
+                const std::vector<std::string_view>& sorted_keys) {
+  auto i = std::ranges::lower_bound(sorted_keys, std::string_view{x.key});
+  return i != sorted_keys.end() && key_range{x.key, x.end}.contains(*i);
 }
 
 size_t weight_of(const watch_topic& x) {
@@ -92,9 +91,9 @@ bool watch_hub::topic_order::operator()(const watch_topic& x,
     return std::tie(z.key, z.end, z.wants_puts, z.wants_deletes,
                     z.wants_previous, z.wants_values, z.batch_bytes);
   };
-  auto order = fields(x) <=> fields(y);
-  return std::is_eq(order) ? std::less<>{}(x.encode, y.encode)
-                           : std::is_lt(order);
+  if (x.encode != y.encode)
+    return std::less<>{}(x.encode, y.encode);
+  return fields(x) < fields(y);
 }
 
 // -- the set of watches -------------------------------------------------------
@@ -265,18 +264,26 @@ void watch_hub::report_progress() {
 
 void watch_hub::follow_history() {
   size_t steps = 0;
-  size_t before_run = 0;
-  stored_key_change last;
+  size_t before_revision = 0;
+  // Thousands of ranges may share a prefix, and a revision may have a million keys with it. So
+  // once it has cost as much as a pass over all feeds, such passes match the rest.
+  changed_keys rest;
   auto each = [&](const stored_key_change& x) {
-    if (!continues_run(last, x))
-      before_run = steps;
-    // Thousands of ranges may share a prefix, and a delete may have a million keys with it.
-    // The rest of such a run costs less in one pass over all feeds.
-    steps += steps - before_run > feeds_.size() ? note_after(last.now.key, x)
-                                                : note(x);
-    last = x;
+    if (steps - before_revision <= feeds_.size()) {
+      steps += note(x);
+      return;
+    }
+    rest.revision = x.now.modified;
+    auto& keys = x.is_delete() ? rest.deleted : rest.put;
+    keys.push_back(x.now.key);
+    if (keys.size() >= feeds_.size())
+      steps += note_all(rest);
   };
-  auto read = changes_->read(head_, each, [&] { return steps < most_steps; });
+  auto read = changes_->read(head_, each, [&] {
+    steps += note_all(rest);
+    before_revision = steps;
+    return steps < most_steps;
+  });
   if (read.compacted != version_t{})
     skip_to(read.compacted);
   else
@@ -291,26 +298,29 @@ size_t watch_hub::note(const stored_key_change& change) {
       break;
     auto [i, last] = index_.equal_range(change.now.key.substr(0, length));
     for (++steps; i != last; ++i, ++steps)
-      note_hit(*i->second, change);
+      if (concerns(*i->second->topic, change))
+        note_hit(*i->second, change.now.modified);
   }
   return steps;
 }
 
-/// As `note`, for the change after that of `key` in a run. A range that begins earlier and has
-/// this change has that one, too.
-size_t watch_hub::note_after(std::string_view key,
-                             const stored_key_change& change) {
-  size_t steps = 1;
-  for (auto i = feeds_.upper_bound(key);
-       i != feeds_.end() && i->first.key <= change.now.key; ++i, ++steps)
-    note_hit(i->second, change);
-  return steps;
+/// As `note`. Empties the lists.
+size_t watch_hub::note_all(changed_keys& keys) {
+  if (keys.put.empty() && keys.deleted.empty())
+    return 0;
+  std::ranges::sort(keys.put);
+  std::ranges::sort(keys.deleted);
+  for (auto& [topic, x] : feeds_)
+    if ((topic.wants_puts && has_one_of(topic, keys.put))
+        || (topic.wants_deletes && has_one_of(topic, keys.deleted)))
+      note_hit(x, keys.revision);
+  keys.put.clear();
+  keys.deleted.clear();
+  return feeds_.size();
 }
 
-void watch_hub::note_hit(feed& x, const stored_key_change& change) {
-  auto revision = change.now.modified;
-  if ((!x.hits.empty() && x.hits.back() == revision)
-      || !concerns(*x.topic, change))
+void watch_hub::note_hit(feed& x, version_t revision) {
+  if (!x.hits.empty() && x.hits.back() == revision)
     return;
   if (x.hits.size() == most_hits) {
     x.hits_from = x.hits[most_hits / 2];

@@ -137,15 +137,8 @@ public:
 private:
   friend class watch;
 
-  /// By the first key.
   struct topic_order {
-    using is_transparent = void;
-
     bool operator()(const watch_topic& x, const watch_topic& y) const;
-
-    bool operator()(std::string_view key, const watch_topic& y) const {
-      return key < y.key;
-    }
   };
 
   /// The watches of one topic. Each is in one of the four lists.
@@ -185,6 +178,13 @@ private:
     bool lacks_values = false;
   };
 
+  /// Some changes of one revision.
+  struct changed_keys {
+    version_t revision{};
+    std::vector<std::string_view> put{};
+    std::vector<std::string_view> deleted{};
+  };
+
   /// When a batch ends, and how large it may be with its last revision.
   struct batch_size {
     size_t usual = 0;
@@ -201,8 +201,8 @@ private:
 
   void follow_history();
   size_t note(const stored_key_change& change);
-  size_t note_after(std::string_view key, const stored_key_change& change);
-  void note_hit(feed& x, const stored_key_change& change);
+  size_t note_all(changed_keys& keys);
+  void note_hit(feed& x, version_t revision);
   void skip_to(version_t oldest);
   version_t skip_quiet(const feed& x, version_t from) const;
 

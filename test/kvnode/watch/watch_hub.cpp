@@ -194,7 +194,7 @@ TEST_CASE_FIXTURE(hub_fixture, "a watch gets the changes of its topic") {
     CHECK(sinks[i].text == table[i].second);
 }
 
-TEST_CASE("each range gets its part of a revision with long runs of keys") {
+TEST_CASE("each range gets its part of a revision with many keys") {
   for (unsigned seed = 1; seed <= 200; ++seed) {
     CAPTURE(seed);
     std::mt19937 random{seed};
@@ -213,7 +213,6 @@ TEST_CASE("each range gets its part of a revision with long runs of keys") {
     }
     it.settle();
     std::vector<std::string> expected(topics.size());
-    // A run may go on with the other kind of change, or in the next revision.
     auto next = random() % 300;
     for (int revision = 0; revision < 3; ++revision) {
       std::vector<std::string> changes;
