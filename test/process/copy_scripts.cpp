@@ -133,8 +133,9 @@ TEST_CASE("restoring fails unless every key is written") {
   const std::string first = R"({"items":[{"key":"a","value":""}],"next":"b"})";
   const std::string last = R"({"items":[{"key":"b","value":""}]})";
   const std::string hole = "\n" + std::string(50, '\0') + "\n";
+  const auto zeroed = std::string{last}.insert(18, 50, '\0');
   for (const auto& damaged : {std::string{}, first.substr(0, 20), first,
-                              hole + last, first + hole + last}) {
+                              hole + last, first + hole + last, zeroed}) {
     home.write("backup.json", damaged);
     CHECK(home.run({"restore.sh", member}) != 0);
   }
