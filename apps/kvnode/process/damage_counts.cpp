@@ -48,9 +48,8 @@ void add_damage_finding(const value_damage& values,
        "Keep the other members running, since it gets the values from them. "
        "That fails with --repair off, and for values above their --max-value. "
        "If you have copied or moved its files, stop it, put the right files "
-       "back, and "
-       "start it. If no member has the values, write each key that its log "
-       "names twice, and then compact the history."});
+       "back, and start it. If no member has the values, write each key that "
+       "its log names twice, and then compact the history."});
   else if (values.extent != damage_extent::none)
     to.push_back(
       {"values_damaged", raft::log_level::warning,

@@ -284,21 +284,19 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
 }
 
 /// Waits while the member of the published group fills its database. Otherwise the next group
-/// could take the space for that.
+/// could take the space for that. As with the trial, this has no limit: a loader may take long to finish.
 task<result_of<done>> group_restorer::await_load() {
   auto id = next_.command.id;
   auto ok = co_await catalog_.catch_up();
   if (!ok)
     co_return ok;
-  co_await members_.await_start(id, local_members::until::dispensable);
+  co_await members_.await_start(id, local_members::until::started);
   while (members_.find(id) != nullptr) {
     group_actor member = members_.find(id)->member;
     auto own = co_await fetch_status(self, member);
     if (!own || own->applied_index >= next_.head->last.index)
       break;
-    auto problem = own->symptoms.is_machine_stuck
-                     ? machine_is_stuck_text
-                     : own->machine_version.problem;
+    const auto& problem = own->machine_version.problem;
     if (!problem.empty())
       co_return failure{errc::rejected,
                         "the group has the saved state, but its member cannot "
