@@ -1303,14 +1303,12 @@ TEST_CASE("a restored member needs no more room than the trial before it") {
   auto path = home.path + "/backup";
   std::set<group_id> databases;
   auto can_drop = true;
-  auto keeps_files = false;
   auto drop = [&](group_id x) {
     if (!can_drop)
       throw std::runtime_error{"the files are in use"};
-    if (!keeps_files)
-      databases.erase(x);
+    databases.erase(x);
   };
-  with_group it{{.members = 1, .on_drop = drop, .halt_failed_groups = true}};
+  with_group it{{.members = 1, .on_drop = drop}};
   it.all.save(server_id{1}, path).value();
   it.use(1, "a", add{}).value();
   it.other_machine = [&](const auto& group) {
@@ -1327,11 +1325,6 @@ TEST_CASE("a restored member needs no more room than the trial before it") {
     check_refused(it.all.restore(server_id{5}, path, {.replace = true}),
                   errc::rejected, "on_drop cannot delete");
     CHECK(*it.use(1, "a", total{}) == 2);
-  }
-  SUBCASE("the restore waits until the member has loaded the state") {
-    keeps_files = true;
-    check_refused(it.all.restore(server_id{5}, path, {.replace = true}),
-                  errc::rejected, "its member cannot load it");
   }
 }
 

@@ -5,17 +5,10 @@
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
-#include "caf/raft/server/snapshot_export.hpp"
 
 #include <fmt/format.h>
 
 namespace caf::raft::in_catalog {
-
-namespace {
-
-constexpr timespan pause_during_load = std::chrono::milliseconds(20);
-
-} // namespace
 
 /// Loads a state into a spare state machine, so that no group is replaced by a state that the
 /// program cannot load. Its functions call the application.
@@ -58,15 +51,12 @@ public:
   }
 
   /// The member loads the state again. Over this copy, that could fail for lack of space.
-  /// @returns Whether the machine has a database.
-  bool drop_database(const host& at) {
-    if (machine_->own_checkpoints() == nullptr)
-      return false;
+  void drop_database(const host& at) {
+    if (machine_->own_checkpoints() == nullptr || !at.cfg.on_drop)
+      return;
     loader_ = nullptr;
     machine_ = nullptr;
-    if (at.cfg.on_drop)
-      at.cfg.on_drop(group_);
-    return true;
+    at.cfg.on_drop(group_);
   }
 
   /// The member may need the same files.
@@ -124,8 +114,6 @@ task<result_of<bool>> group_restorer::take(in_backup::part x, bool replace) {
     ok = co_await store(std::move(x));
   if (ok && is_last) {
     ok = co_await publish();
-    if (ok && next_.has_database)
-      ok = co_await await_load();
     // After other failures, the client may repeat the record.
     if (!ok && ok.error().code == errc::rejected)
       next_.head = nullptr;
@@ -267,11 +255,13 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
     next_.has_messages = *ok;
     problem = "on_drop cannot delete the state that was loaded on trial";
     auto drop
-      = catalog_.application.run<bool>([trial = next_.trial](const host& at) {
-          return trial->drop_database(at);
+      = catalog_.application.run<done>([trial = next_.trial](const host& at) {
+          trial->drop_database(at);
+          return done{};
         });
-    ok = co_await drop;
-    next_.has_database = ok && *ok;
+    auto dropped = co_await drop;
+    if (!dropped)
+      ok = dropped.error();
   }
   if (is_last || !ok)
     end_trial();
@@ -281,30 +271,6 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
   co_return failure{errc::rejected,
                     fmt::format("{}, so nothing was replaced: {}", problem,
                                 ok.error().text)};
-}
-
-/// Waits while the member of the published group fills its database. Otherwise the next group
-/// could take the space for that. As with the trial, this has no limit: a loader may take long to finish.
-task<result_of<done>> group_restorer::await_load() {
-  auto id = next_.command.id;
-  auto ok = co_await catalog_.catch_up();
-  if (!ok)
-    co_return ok;
-  co_await members_.await_start(id, local_members::until::started);
-  while (members_.find(id) != nullptr) {
-    group_actor member = members_.find(id)->member;
-    auto own = co_await fetch_status(self, member);
-    if (!own || own->applied_index >= next_.head->last.index)
-      break;
-    const auto& problem = own->machine_version.problem;
-    if (!problem.empty())
-      co_return failure{errc::rejected,
-                        "the group has the saved state, but its member cannot "
-                        "load it: "
-                          + problem};
-    co_await in_actor::sleep_for(self, pause_during_load);
-  }
-  co_return done{};
 }
 
 /// A former group that does not answer is no reason to refuse, since a restore is also the way

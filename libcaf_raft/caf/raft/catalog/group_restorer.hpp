@@ -42,7 +42,6 @@ private:
     std::shared_ptr<trial_load> trial{};
     /// Known after the last part; see `trial_load`.
     bool has_messages = false;
-    bool has_database = false;
     /// The answer to records that do not continue it.
     failure problem{errc::rejected, "the restore was interrupted. Repeat it"};
   };
@@ -56,7 +55,6 @@ private:
   task<> give_up(failure why);
   task<> begin_log();
   task<result_of<done>> publish();
-  task<result_of<done>> await_load();
   task<result_of<done>> check_minority(record x);
   task<result_of<done>> check_unchanged(record x, index_t last);
   task<result_of<done>> rebuild(record x, std::shared_ptr<copied_member> from);
