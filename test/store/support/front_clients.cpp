@@ -341,17 +341,10 @@ private:
     ++successes;
   }
 
-  bool has_tight_disk() const {
-    auto content = content_.lock();
-    return content && content->folder()->is_tight();
-  }
-
-  /// A member cannot know what a snapshot has replaced. With a tight disk, it keeps no
-  /// compacted changes for its watches.
+  /// A member cannot know what a snapshot has replaced.
   void take_cancel(version_t oldest) {
     auto missed = cluster_.truth.next_change(keys(), next_);
-    if (!(missed && *missed < oldest) && !began_too_early_ && loads() == loads_
-        && !has_tight_disk())
+    if (!(missed && *missed < oldest) && !began_too_early_ && loads() == loads_)
       cluster_.complain(fmt::format(
         "a watch of {} at revision {} is canceled, but has missed nothing",
         prefix_, next_.value));
