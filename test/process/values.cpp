@@ -562,9 +562,14 @@ TEST_CASE("space comes back by itself, and all of it with Defragment") {
   auto client = servers.client(1, seconds(120));
   client.post("/v3/kv/deleterange", R"({"key":"aw==","range_end":"bA=="})");
   write_until_done(servers, "a", "kept");
-  client.post(
-    "/v3/kv/compaction",
-    json{{"revision", servers.status(1)->at("applied_index")}}.dump());
+  // Not `applied_index`, which may be before or after the store's revision.
+  auto header
+    = json::parse(client.post("/v3/kv/range", R"({"key":"YQ=="})").body)
+        .at("header");
+  auto compaction = client.post(
+    "/v3/kv/compaction", json{{"revision", header.at("revision")}}.dump());
+  REQUIRE((compaction.status == 200
+           || mentions(compaction.body, "has been compacted")));
   CHECK(client.post("/v3/maintenance/defragment").status == 200);
   CHECK(size_of_values(servers, 1) < large_value);
   servers.kill(1);
