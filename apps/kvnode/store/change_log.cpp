@@ -84,9 +84,13 @@ void change_log::unpin(uint64_t position) const {
   pins_.erase(pins_.find(position));
 }
 
-std::optional<stored_change> change_log::take_garbage(uint64_t kept_bytes) {
+std::optional<stored_change> change_log::take_garbage(uint64_t kept_bytes,
+                                                      version_t kept_from) {
+  if (first_ == begin_)
+    return std::nullopt;
   // Changes of a store without history count nothing.
-  if (first_ == begin_ || (garbage_bytes_ > 0 && garbage_bytes_ <= kept_bytes))
+  if (garbage_bytes_ > 0 && garbage_bytes_ <= kept_bytes
+      && (!kept_from || changes_.front().version->modified() >= kept_from))
     return std::nullopt;
   std::lock_guard guard{mutex_};
   if (!pins_.empty() && *pins_.begin() <= first_)

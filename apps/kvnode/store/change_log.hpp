@@ -40,6 +40,11 @@ public:
 
   void set_bounds(const change_source::bounds& x);
 
+  /// The position of the first change, which may be garbage.
+  uint64_t first() const {
+    return first_;
+  }
+
   /// The position of the first change that is not compacted.
   uint64_t begin() const {
     return begin_;
@@ -77,9 +82,10 @@ public:
   /// Keeps the changes from `begin()` on until `unpin` gets the result.
   uint64_t pin();
 
-  /// Removes the oldest change if it is garbage, and there are more than `kept_bytes`
-  /// of garbage.
-  std::optional<stored_change> take_garbage(uint64_t kept_bytes = 0);
+  /// Removes the oldest change if it is garbage and not pinned. The last `kept_bytes` of garbage
+  /// stay, except for the changes before the revision `kept_from`.
+  std::optional<stored_change> take_garbage(uint64_t kept_bytes = 0,
+                                            version_t kept_from = {});
 
   // -- for all threads --------------------------------------------------------
 

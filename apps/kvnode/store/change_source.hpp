@@ -3,6 +3,7 @@
 #include "kvnode/store/kv_requests.hpp"
 #include "kvnode/values/value_ref.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -89,6 +90,12 @@ public:
     version_t compacted{};
   };
 
+  /// The first revision that a reader of all changes has not seen yet.
+  using bookmark = std::atomic<version_t>;
+
+  /// For a `bookmark` whose reader needs no changes.
+  static constexpr version_t no_revision{UINT64_MAX};
+
   virtual ~change_source() = default;
 
   /// Never goes back while the process runs.
@@ -112,6 +119,12 @@ public:
   read(version_t first,
        const std::function<void(const stored_key_change&)>& each,
        const std::function<bool()>& go_on) const = 0;
+
+  /// As long as this bookmark exists, compacted changes from its revision on stay readable, even
+  /// if their space is wanted. The limit is `kept_for_watches`.
+  virtual void add_bookmark(const std::shared_ptr<const bookmark>&) {
+    // nop
+  }
 
   /// Calls `wake` once, on any thread, as soon as `present().newest` is above
   /// `seen`; at once if it is. Replaces an earlier function of the same owner. With

@@ -51,8 +51,9 @@ std::shared_ptr<const kv_state> kv_content::shared_state() const {
 }
 
 bool kv_content::collect_garbage(size_t limit, bool spares_watches) {
+  auto kept_from = spares_watches ? version_t{} : first_bookmark();
   for (; limit > 0; --limit) {
-    auto x = state_->history.take_garbage(spares_watches ? kept_garbage_ : 0);
+    auto x = state_->history.take_garbage(kept_garbage_, kept_from);
     if (!x)
       return false;
     if (!state_->release(*x))
@@ -139,6 +140,21 @@ kv_content::read(version_t first,
                  const std::function<bool()>& go_on) const {
   auto kept = shared_state();
   return kept->history.read(*kept, first, each, go_on);
+}
+
+void kv_content::add_bookmark(const std::shared_ptr<const bookmark>& x) {
+  std::lock_guard guard{waiters_mutex_};
+  std::erase_if(bookmarks_, [](auto& y) { return y.expired(); });
+  bookmarks_.push_back(x);
+}
+
+version_t kv_content::first_bookmark() {
+  std::lock_guard guard{waiters_mutex_};
+  auto result = no_revision;
+  for (auto& x : bookmarks_)
+    if (auto kept = x.lock())
+      result = std::min(result, kept->load());
+  return result;
 }
 
 void kv_content::wake_after(const void* owner, version_t seen,

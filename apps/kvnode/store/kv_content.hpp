@@ -56,7 +56,7 @@ public:
   store_error change_users(const user_change& x, raft::index_t entry);
 
   /// Frees the memory and the values of at most so many compacted changes.
-  /// @param spares_watches False: those that are kept for watches go, too.
+  /// @param spares_watches False: those that are kept for watches go, too, up to the first bookmark.
   /// @returns Whether it has reached the limit.
   bool collect_garbage(size_t limit, bool spares_watches = true);
 
@@ -103,6 +103,8 @@ public:
                 const std::function<void(const stored_key_change&)>& each,
                 const std::function<bool()>& go_on) const override;
 
+  void add_bookmark(const std::shared_ptr<const bookmark>& x) override;
+
   void wake_after(const void* owner, version_t seen,
                   std::function<void()> wake) override;
 
@@ -122,6 +124,8 @@ private:
     std::function<void()> wake;
   };
 
+  version_t first_bookmark();
+
   uint64_t kept_garbage_;
   std::shared_ptr<value_folder> folder_;
   mutable std::array<part_lock, num_key_parts> locks_;
@@ -133,6 +137,8 @@ private:
   /// Held while a waiter is called, which may wait again.
   std::recursive_mutex waiters_mutex_;
   std::vector<waiter> waiters_;
+  /// Also protected by `waiters_mutex_`.
+  std::vector<std::weak_ptr<const bookmark>> bookmarks_;
   std::atomic<bool> has_waiters_{false};
   std::atomic<uint64_t> version_{1};
   std::atomic<bool> needs_users_{false};

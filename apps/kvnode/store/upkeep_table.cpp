@@ -29,7 +29,7 @@ bool is_garbage(const kv_state& state, const value_name& name) {
 
 void upkeep_table::do_piece(kv_state& state, const collector& collect) {
   follow(state);
-  free_space(*state.values, collect);
+  free_space(state, collect);
   if (fetch_ && fetch_->is_finished())
     judge_checked(state);
   if (!fetch_)
@@ -44,21 +44,27 @@ void upkeep_table::follow(const kv_state& state) {
     return;
   followed_ = state.values;
   scrub_ = {};
+  starting_ = {};
   shrink_order_ = cleaned_order_;
   fetch_ = nullptr;
   checking_.clear();
 }
 
-void upkeep_table::free_space(value_store& values, const collector& collect) {
+void upkeep_table::free_space(const kv_state& state, const collector& collect) {
+  auto& values = *state.values;
   if (shrink_order_ > cleaned_order_ && values.has_shrunk())
     cleaned_order_ = shrink_order_;
-  uint64_t order = shrinks.given;
-  has_garbage_ = collect(has_damaged_garbage_ || order > shrink_order_
+  if (starting_.order == 0 && shrinks.given > shrink_order_)
+    starting_ = {shrinks.given, state.history.begin()};
+  has_garbage_ = collect(has_damaged_garbage_ || starting_.order != 0
                          || values.folder().is_tight()
                          || values.folder().lacks_files());
   has_damaged_garbage_ = has_damaged_garbage_ && has_garbage_;
-  if (!has_garbage_ && std::exchange(shrink_order_, order) < order)
+  if (starting_.order != 0
+      && state.history.first() >= starting_.end_of_garbage) {
+    shrink_order_ = std::exchange(starting_, {}).order;
     values.shrink();
+  }
   if (!is_busy_ || ++pieces_ % pieces_between_tidyings == 0)
     values.tidy();
 }

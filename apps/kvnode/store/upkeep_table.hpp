@@ -49,7 +49,7 @@ public:
   // -- for the store's thread -------------------------------------------------
 
   /// Frees some compacted changes; if its argument is true, also those that are kept for
-  /// watches. Returns whether more are left.
+  /// slow watches. Returns whether it can free more at once.
   using collector = std::function<bool(bool)>;
 
   /// Takes about a millisecond, and never waits for the disk.
@@ -122,8 +122,16 @@ private:
     uint64_t end_of_changes = 0;
   };
 
+  /// A shrink first frees all changes that were compacted when it began. Views and bookmarks may
+  /// keep these for a while.
+  struct shrink_start {
+    /// Zero if no shrink is at this step.
+    uint64_t order = 0;
+    uint64_t end_of_garbage = 0;
+  };
+
   void follow(const kv_state& state);
-  void free_space(value_store& values, const collector& collect);
+  void free_space(const kv_state& state, const collector& collect);
   void judge_checked(kv_state& state);
   void check_next(kv_state& state);
   void check_damaged(kv_state& state);
@@ -134,6 +142,7 @@ private:
   // Only the store's thread uses these.
   std::weak_ptr<const value_store> followed_;
   scrub_progress scrub_;
+  shrink_start starting_;
   /// The last order of `shrinks` that the cleaner has got.
   uint64_t shrink_order_ = 0;
   bool has_damaged_garbage_ = false;

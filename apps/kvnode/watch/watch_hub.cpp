@@ -103,7 +103,8 @@ watch_hub::watch_hub(std::shared_ptr<change_source> changes,
   : changes_(std::move(changes)),
     wake_(std::move(wake)),
     limits_(std::move(limits)) {
-  // nop
+  if (changes_)
+    changes_->add_bookmark(bookmark_);
 }
 
 watch_hub::~watch_hub() {
@@ -131,6 +132,8 @@ std::unique_ptr<watch> watch_hub::add(watch_topic topic, version_t first,
   }
   weight_ += weight;
   weight_by_connection_[connection] += weight;
+  // Until the next round, which may be that of this watch.
+  *bookmark_ = std::min(bookmark_->load(), first);
   auto bounds = present();
   if (feeds_.empty())
     head_ = bounds.newest + 1;
@@ -182,6 +185,8 @@ void watch_hub::drop_if_unused(feed& x) {
   if (batch_.of == &x)
     batch_.of = nullptr;
   feeds_.erase(feeds_.find(*x.topic));
+  if (feeds_.empty())
+    *bookmark_ = change_source::no_revision;
 }
 
 void watch_hub::make_due(watch& x) {
@@ -239,6 +244,8 @@ raft::time_point watch_hub::serve_watches(raft::time_point now) {
   }
   end_rests();
   send_round();
+  if (!feeds_.empty())
+    *bookmark_ = head_;
   report_progress();
   if (newest >= head_ || !queue_.empty())
     return now;

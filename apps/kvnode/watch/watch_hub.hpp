@@ -248,6 +248,9 @@ private:
 
   /// The feeds know of all changes before this revision.
   version_t head_{};
+  /// Follows `head_` after each round, so that the watches of a round get their events first.
+  std::shared_ptr<change_source::bookmark> bookmark_
+    = std::make_shared<change_source::bookmark>(change_source::no_revision);
   /// Since the last request to the source to wake us; zero: there is none.
   version_t awaited_{};
   bool expects_turn_ = false;

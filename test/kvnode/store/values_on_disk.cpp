@@ -259,6 +259,27 @@ TEST_CASE("the files follow the size of the keys and their history") {
     x.take_checkpoint();
     CHECK(files.size() < keys * 1000 * 21 / 20);
   }
+  SUBCASE("a shrink waits for the views that began before its compaction") {
+    auto& upkeep = x.kv.shared->upkeep();
+    auto earlier = x.kv.store.own_checkpoints()->take_checkpoint();
+    x.kv.one(delete_keys{all_keys});
+    x.kv.put("a", "");
+    x.kv.ask(compact_history{x.kv.last});
+    auto order = upkeep.shrinks.give();
+    x.keep_up(3);
+    CHECK(upkeep.cleaned_order() < order);
+    CHECK(!upkeep.has_garbage());
+    // Otherwise views and orders that overlap would hold it up for ever.
+    kv_view later{x.kv.shared->state()};
+    x.kv.put("a", "");
+    x.kv.ask(compact_history{x.kv.last});
+    upkeep.shrinks.give();
+    earlier.reset();
+    x.keep_up(3);
+    CHECK(upkeep.cleaned_order() == order);
+    x.take_checkpoint();
+    CHECK(files.size() < 20'000);
+  }
   SUBCASE("the space of deleted keys comes back without further writes") {
     x.kv.one(delete_keys{all_keys});
     x.kv.put("a", "");

@@ -1,5 +1,6 @@
 #include "kvnode/watch/watch_hub.hpp"
 
+#include "kvnode/store/history_limits.hpp"
 #include "kvnode/support/memory_values.hpp"
 #include "kvnode/support/store_fixture.hpp"
 
@@ -631,4 +632,56 @@ TEST_CASE_FIXTURE(uncached_fixture,
   }
   CHECK(reads > 0);
   CHECK(reads <= messages);
+}
+
+TEST_CASE(
+  "a shrink frees compacted changes only when all hubs have seen them") {
+  testing::store_fixture kv{true, std::make_shared<value_folder>(),
+                            kept_for_watches};
+  watch_hub first{kv.shared, [] {}};
+  watch_hub second{kv.shared, [] {}};
+  watch_hub without_watches{kv.shared, [] {}};
+  recorder busy;
+  recorder quiet;
+  // A client that does not read holds up nothing.
+  recorder full;
+  full.is_full = true;
+  busy.place = first.add({.key = "a", .encode = encode_name}, kv.last + 1,
+                         busy);
+  full.place = first.add({.key = "a", .encode = encode_name}, kv.last + 1,
+                         full);
+  quiet.place = second.add({.key = "b", .encode = encode_name}, kv.last + 1,
+                           quiet);
+  SUBCASE("the watches are new") {
+    // nop
+  }
+  SUBCASE("they have had a turn") {
+    first.turn({});
+    second.turn({});
+  }
+  auto& upkeep = kv.shared->upkeep();
+  auto compact_and_shrink = [&] {
+    kv.put("a", "1");
+    kv.put("a", "2");
+    kv.ask(compact_history{kv.last});
+    upkeep.shrinks.give();
+  };
+  auto has_shrunk = [&] {
+    for (auto i = 0; i < 3; ++i)
+      kv.ask(upkeep_piece{});
+    return upkeep.cleaned_order() == upkeep.shrinks.given;
+  };
+  compact_and_shrink();
+  for (auto* hub : {&first, &second}) {
+    CHECK(!has_shrunk());
+    hub->turn({});
+  }
+  CHECK(has_shrunk());
+  CHECK(busy.count == 2);
+  CHECK(!quiet.oldest);
+  // A hub whose watches have ended holds up nothing.
+  compact_and_shrink();
+  first.turn({});
+  quiet.place = nullptr;
+  CHECK(has_shrunk());
 }
