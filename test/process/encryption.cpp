@@ -288,8 +288,18 @@ TEST_CASE("a lone member warns of a certificate that peers would refuse") {
       x = name + x.substr(x.rfind('.'));
     else if (x.ends_with("/ca.crt"))
       x = other.certificates() + "/ca.crt";
+  std::string outcome = "serves HTTP";
+  SUBCASE("when it starts") {
+    // nop
+  }
+  SUBCASE("also if its start fails later") {
+    kvnode.args.insert(kvnode.args.end(),
+                       {"--listen",
+                        fmt::format("127.0.0.1:{}", servers.http_port(1))});
+    outcome = "in use";
+  }
   process child{kvnode};
-  servers.await_in_log(1, "serves HTTP");
+  servers.await_in_log(1, outcome);
   servers.await_in_log(1, "would refuse");
 }
 

@@ -94,6 +94,8 @@ TEST_CASE("every signal to stop ends a member cleanly and loses no write") {
     auto end = servers.process(1).wait(seconds(10));
     REQUIRE(end);
     CHECK(end->code == 0);
+    auto log = servers.log_of(1);
+    CHECK(log.find("shutting down", log.rfind("serves HTTP")) != log.npos);
     servers.disk(1).lose_power(0);
     servers.start(1);
     servers.await_leader();

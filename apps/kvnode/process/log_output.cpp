@@ -66,19 +66,20 @@ void flush_output() {
   shared_output().flush(last_lines_limit);
 }
 
-void log_output::say(const raft::log_line& x) {
+void log_output::say(const raft::log_line& x, raft::log_level urgent) {
   if (x.level <= std::max(level_, raft::log_level::info))
-    write(x, x.level <= level_, nullptr);
+    write(x, x.level <= level_, nullptr, urgent);
 }
 
 void log_output::audit(const audit_line& x) {
   auto is_refusal = x.outcome == audit_outcome::refused;
   auto level = is_refusal ? raft::log_level::warning : raft::log_level::info;
-  write({level, {}, text_of(x)}, !is_refusal || level <= level_, &x);
+  write({level, {}, text_of(x)}, !is_refusal || level <= level_, &x,
+        raft::log_level::error);
 }
 
 void log_output::write(const raft::log_line& x, bool is_wanted,
-                       const audit_line* audit) {
+                       const audit_line* audit, raft::log_level urgent) {
   auto now = std::chrono::system_clock::now();
   recent_.add(log_style().as_json().line(x, now, audit));
   if (!is_wanted)
@@ -86,7 +87,7 @@ void log_output::write(const raft::log_line& x, bool is_wanted,
   auto line = with_priority(STDERR_FILENO, x.level,
                             log_style().line(x, now, audit));
   std::lock_guard guard{mutex_};
-  if (running_ || x.level == raft::log_level::error)
+  if (running_ || x.level <= urgent)
     shared_output().write(STDERR_FILENO, std::move(line));
   else
     early_.push_back(std::move(line));

@@ -28,8 +28,8 @@ int complain(std::string_view text);
 /// Gives a reader a moment to take the last lines before the process exits.
 void flush_output();
 
-/// Writes the log to stderr. Until the member runs, all lines but errors are
-/// held back: if it cannot start, the reason is all that it prints.
+/// Writes the log to stderr. Until the member runs, lines that are not urgent
+/// are held back, so that the reason for a failed start is easy to find.
 class log_output {
 public:
   /// @param level The least serious level to write.
@@ -37,7 +37,9 @@ public:
     // nop
   }
 
-  void say(const raft::log_line& x);
+  /// @param urgent Lines of this level, or a more serious one, are never held back.
+  void say(const raft::log_line& x,
+           raft::log_level urgent = raft::log_level::error);
 
   /// Writes an action whatever the level, and a refusal as a warning.
   void audit(const audit_line& x);
@@ -51,7 +53,8 @@ public:
   void begin();
 
 private:
-  void write(const raft::log_line& x, bool is_wanted, const audit_line* audit);
+  void write(const raft::log_line& x, bool is_wanted, const audit_line* audit,
+             raft::log_level urgent);
 
   raft::log_level level_;
   recent_lines recent_;

@@ -235,7 +235,10 @@ void handle_events(raft::node_settings& node, log_output& lines) {
                            path)});
     kill(getpid(), SIGINT);
   };
-  node.log_lines = [&lines](const raft::log_line& x) { lines.say(x); };
+  // A start that fails may have dropped or corrected data, which no later one can report.
+  node.log_lines = [&lines](const raft::log_line& x) {
+    lines.say(x, raft::log_level::warning);
+  };
   node.on_fatal = &end_after_failure;
 }
 
@@ -313,6 +316,8 @@ int serve_clients(const process_parts& process, raft::node& node,
     x.wind_down();
   if (delay > 0ms)
     delay_shutdown(opts, group, http, lines, process.delay);
+  else
+    lines.say({raft::log_level::info, {}, "shutting down"});
   auto has_files
     = await_removed_files(*member.content->folder(), [&](auto limit) {
         process.timer.exit_after(limit + stop_limit);
