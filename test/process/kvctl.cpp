@@ -318,6 +318,10 @@ TEST_CASE("kvctl names the clock if a certificate is not valid at this time") {
                 {"--tls-ca", file("ca.crt"), "--tls-cert", name + ".crt",
                  "--tls-key", name + ".key"},
                 "clock of the member");
+  // Other clients say only that their time has run out.
+  for (const auto* why : {"peer did not return a certificate",
+                          "certificate has expired", "is not yet valid"})
+    servers.await_in_log(1, why);
 }
 
 TEST_CASE("kvctl trusts an intermediate authority, and names a wrong host") {

@@ -151,6 +151,10 @@ public:
     is_sent_away = true;
   }
 
+  void audit(const std::shared_ptr<raft::admin::audit_entry>& x) override {
+    audited = x;
+  }
+
   // Set by tests.
   bool is_full = false;
   /// Each message sets `is_full`.
@@ -168,6 +172,7 @@ public:
   std::string end_text;
   std::optional<raft::timespan> alarm;
   bool is_sent_away = false;
+  std::shared_ptr<raft::admin::audit_entry> audited;
 
 private:
   raft::outcome run(const ask_machine& x) {

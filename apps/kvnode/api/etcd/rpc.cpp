@@ -169,9 +169,11 @@ void rpc::audit(std::string action) {
 }
 
 void rpc::audit_refusal(std::string_view reason) const {
-  start_.channel.audit(
-    raft::admin::audit_refusal(std::string{start_.method},
-                               start_.token ? start_.token->name : "", reason));
+  std::string action{start_.method};
+  if (!claimed_user_.empty())
+    action += " as user '" + claimed_user_ + "'";
+  start_.channel.audit(raft::admin::audit_refusal(
+    std::move(action), start_.token ? start_.token->name : "", reason));
 }
 
 void rpc::fill(pb::ResponseHeader& to, version_t revision) const {

@@ -116,6 +116,11 @@ public:
   /// Logs that the client's token was refused. `fail` does that by itself.
   void audit_refusal(std::string_view reason) const;
 
+  /// Names the user of a login in the lines about refusals.
+  void audit_as(std::string user) {
+    claimed_user_ = std::move(user);
+  }
+
   void fill(pb::ResponseHeader& to, version_t revision) const;
 
   /// Says if the client's token allows that, by this member's copy of the users.
@@ -184,6 +189,7 @@ private:
 
   /// Null before `audit`.
   std::shared_ptr<raft::admin::audit_entry> audit_;
+  std::string claimed_user_;
   /// Set during `after`.
   std::function<void()> after_pause_;
   bool has_request_ = false;

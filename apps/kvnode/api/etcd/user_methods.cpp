@@ -197,6 +197,9 @@ bool check_password(rpc& call, const std::string& name,
 
 void log_in_user(rpc& call, const std::string& name,
                  const std::string& password) {
+  // Any other name may be a password that was typed into the wrong field.
+  if (users_of(call)->find_account(name))
+    call.audit_as(name);
   auto then = [&call, name](bool fits, raft::index_t since) {
     if (fits)
       begin_session(call, name, since);

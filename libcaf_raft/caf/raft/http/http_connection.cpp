@@ -1,5 +1,6 @@
 #include "caf/raft/http/http_connection.hpp"
 
+#include "caf/raft/http/audit.hpp"
 #include "caf/raft/http/http_worker.hpp"
 
 #include <sys/epoll.h>
@@ -76,8 +77,15 @@ size_t http_connection::receive() {
   else if (reading_ == state::not_encrypted)
     only_http_1().refuse(bad_request("this port accepts only https"));
   else if (reading_ == state::broken)
-    close();
+    give_up();
   return result.bytes;
+}
+
+void http_connection::give_up() {
+  if (auto why = is_closed() ? "" : stream_->refusal(); !why.empty())
+    audit_refusal("TLS handshake", {}, why)
+      ->begin(worker_.settings().audit, client_address());
+  close();
 }
 
 /// With TLS, too: ALPN only tells the client which protocol to speak.

@@ -87,6 +87,7 @@ private:
   void choose_protocol(std::string_view arrived);
   void send(size_t most);
   time_point handshake_deadline();
+  void give_up();
   void close();
 
   http_worker& worker_;

@@ -66,6 +66,12 @@ public:
     return false;
   }
 
+  /// After `broken`: why the handshake has failed, in words that the client cannot choose.
+  /// Empty if the connection was only lost.
+  virtual std::string refusal() const {
+    return {};
+  }
+
   // As in `connection_facts`.
   std::string certified_name;
   bool only_monitors = false;

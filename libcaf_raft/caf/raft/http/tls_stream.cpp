@@ -74,6 +74,19 @@ std::string common_name_of(const SSL* session) {
   return result;
 }
 
+/// Returns `http_stream::refusal`, right after the failure.
+std::string handshake_problem(const SSL* session) {
+  if (auto x = SSL_get_verify_result(session); x != X509_V_OK)
+    return std::string{"the client's certificate is not valid: "}
+           + X509_verify_cert_error_string(x);
+  auto error = ERR_peek_error();
+  const auto* text = ERR_reason_error_string(error);
+  if (ERR_GET_LIB(error) != ERR_LIB_SSL || text == nullptr)
+    return {};
+  auto is_alert = ERR_GET_REASON(error) >= SSL_AD_REASON_OFFSET;
+  return std::string{is_alert ? "the client has given up: " : ""} + text;
+}
+
 /// Adds ALPN and the rules to each certificate before the first connection uses it.
 class negotiating_context {
 public:
@@ -125,6 +138,8 @@ public:
     if (!session_)
       return carrier_->read(to);
     auto result = decrypt(to);
+    if (is_in_handshake_ && result.state == state::broken)
+      refusal_ = handshake_problem(session_.get());
     // Only once: OpenSSL also counts an update of the keys as a handshake.
     if (is_in_handshake_
         && (result.bytes > 0 || SSL_is_init_finished(session_.get()) == 1)) {
@@ -153,6 +168,10 @@ public:
 
   bool is_in_handshake() const override {
     return is_in_handshake_;
+  }
+
+  std::string refusal() const override {
+    return refusal_;
   }
 
 private:
@@ -248,6 +267,7 @@ private:
   std::shared_ptr<negotiating_context> certificate_;
   bool is_in_handshake_;
   bool prefers_http_1_ = false;
+  std::string refusal_;
   /// Null without TLS.
   openssl_ptr<SSL> session_;
   /// How much was encrypted with the present key.

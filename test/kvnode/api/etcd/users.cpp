@@ -3,6 +3,8 @@
 #include "kvnode/store/user_table.hpp"
 #include "kvnode/support/api_fixture.hpp"
 
+#include <caf/raft/http/audit.hpp>
+
 #include <nlohmann/json.hpp>
 
 #include <set>
@@ -117,6 +119,17 @@ TEST_CASE_FIXTURE(
   require_tokens({{"all", token_role::admin}});
   facts->changes = direct_store{}.content;
   CHECK(get("/kv/a").starts_with("503"));
+}
+
+TEST_CASE_FIXTURE(users_fixture,
+                  "a refused login names only a user who exists") {
+  auto refusal_of = [&](std::string_view name) {
+    CHECK(log_in(name, "wrong") == "400");
+    REQUIRE(channel->audited);
+    return text_of(channel->audited->line());
+  };
+  CHECK(refusal_of("ann").find("as user 'ann'") != std::string::npos);
+  CHECK(refusal_of("hunter2").find("hunter2") == std::string::npos);
 }
 
 TEST_CASE_FIXTURE(users_fixture, "a session ends") {
