@@ -24,6 +24,7 @@ public:
   }
 
   void on_message(std::string_view) override {
+    loads_ = table_.progress().loads;
     ask_store(channel_, request_, [this](const store_reply& x) {
       if (has_failed(x))
         return channel_.answer(store_failure(x, request_.kind));
@@ -40,6 +41,9 @@ public:
       else if (x == nullptr || ++looks_ * pause > most_time)
         channel_.answer(
           error_answer(504, "timeout", "the comparison has no verdict yet"));
+      // The snapshot may have skipped the verdict.
+      else if (table_.progress().loads != loads_)
+        on_message({});
       else
         channel_.set_alarm(pause);
     });
@@ -59,6 +63,7 @@ private:
   admitted_request request_;
   const comparison_table& table_;
   raft::index_t entry_{};
+  uint64_t loads_ = 0;
   int64_t looks_ = 0;
 };
 

@@ -274,6 +274,16 @@ TEST_CASE("POST /compare waits for a verdict that is not older than itself") {
     channel.settle();
     CHECK(nlohmann::json::parse(channel.sent.at(0))["index"] == 9);
   }
+  SUBCASE("it compares again if a snapshot may have skipped the verdict") {
+    auto& table = x.store.content->comparisons();
+    auto first = table.progress().entry;
+    table.forget_state();
+    for (auto i = 0; i < 3; ++i) {
+      served->on_alarm();
+      channel.settle();
+    }
+    CHECK(table.progress().entry == first + 1);
+  }
   SUBCASE("none comes") {
     while (!channel.end) {
       served->on_alarm();
