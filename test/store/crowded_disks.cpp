@@ -145,7 +145,92 @@ private:
   raft::testing::sim_cluster& sim_ = cluster_.sim;
 };
 
+/// The checkpoint of each member lists two files that nothing else needs, and some that are
+/// a quarter garbage.
+struct littered_cluster {
+  littered_cluster() {
+    sim.start_all();
+    sim.run_for(5s);
+    id = sim.leader();
+    for (auto i = 0; i < 24; ++i)
+      put("replaced");
+    for (auto i = 0; i < 48; ++i)
+      put(i % 4 == 0 ? "replaced" : std::to_string(i));
+    sim.snapshot(id, only_group, 60s, [](auto&) {});
+    sim.run_for(1s);
+    cluster.truth.allow_compaction(cluster.truth.newest());
+    cluster.ask(id, compact_history{cluster.truth.newest()});
+    sim.run_for(30s);
+    REQUIRE(folder().obsolete_bytes() > 0);
+  }
+
+  void put(const std::string& key) {
+    auto value = fmt::format("{:>1000}", ++writes);
+    cluster.ask(id, transaction{.success = {put_key{key, value}}});
+    sim.run_for(50ms);
+  }
+
+  value_folder& folder() {
+    return *cluster.process(id)->content->folder();
+  }
+
+  upkeep_table& upkeep() {
+    return cluster.process(id)->content->upkeep();
+  }
+
+  /// @returns Why it has failed.
+  std::string shrink() {
+    auto order = upkeep().shrinks.give();
+    REQUIRE(
+      sim.run_until([&] { return upkeep().shrinks.is_done(order); }, 60s));
+    return upkeep().shrink_problem();
+  }
+
+  tally seen;
+  store_cluster cluster{1, {}, seen, options_of(1)};
+  raft::testing::sim_cluster& sim = cluster.sim;
+  server_id id;
+  int writes = 0;
+};
+
 } // namespace
+
+TEST_CASE_FIXTURE(littered_cluster,
+                  "a shrink succeeds only if it has freed the space") {
+  auto& files = cluster.values_of(id).files;
+  SUBCASE("the cleaner fails, and checkpoints let it try again") {
+    files.is_over_quota = true;
+    cluster.repeat(40ms, [this] {
+      sim.snapshot(id, only_group, 60s, [](auto&) {});
+      return cluster.values_of(id).files.is_over_quota;
+    });
+  }
+  SUBCASE("the cleaner waits for checkpoints that fail") {
+    sim.fill_disk(id, 4 << 20);
+  }
+  for (auto i = 0; i < 20; ++i)
+    CHECK(shrink() != "");
+  files.is_over_quota = false;
+  sim.clear_disk(id);
+  sim.run_for(1s);
+  CHECK(shrink() == "");
+  CHECK(files.size() < 40'000);
+}
+
+TEST_CASE_FIXTURE(
+  littered_cluster,
+  "a start needs no file that a scrub or a repair has skipped") {
+  auto& damage = cluster.process(id)->content->state()->damage;
+  SUBCASE("after a scrub") {
+    upkeep().scrubs.give();
+  }
+  SUBCASE("after a repair") {
+    damage.add({"a", {}});
+    damage.erase({"a", {}});
+  }
+  sim.run_for(5s);
+  CHECK(folder().obsolete_bytes() == 0);
+}
 
 TEST_CASE("a member goes on when a part of its full disk is freed") {
   seed_range seeds{"space", 6};

@@ -60,7 +60,7 @@ public:
   void on(job_alarm) {
     auto state = cfg_.content->shared_state();
     check_cut_files(state->damage);
-    free_space(*state->values);
+    free_space(state->damage);
     report_trouble(*state->values);
     report_removed_files();
     mend(state->damage, state->values->cannot_heal());
@@ -119,11 +119,11 @@ private:
     return !upkeep_.shrinks.is_done(upkeep_.cleaned_order());
   }
 
-  void free_space(const value_store& values) {
+  void free_space(const damage_table& damage) {
     if (awaits_checkpoint_ || !store_knows_checkpoint_)
       return;
     if (is_shrinking())
-      return go_on_shrinking(values);
+      return go_on_shrinking();
     // A checkpoint has about the size of what the store has in memory.
     auto cost = cfg_.content->usage().memory_bytes
                 + cfg_.content->present().history_memory;
@@ -138,16 +138,28 @@ private:
     // A cleaner that has failed to replace a file tries again after each checkpoint. But the log
     // may have the last copies of values that were cut off.
     auto retries = folder_.lacks_files() && scrub_for_cuts_ == 0;
+    note_checks(damage);
+    auto drops_unchecked = lists_unchecked_files_
+                           && damage.extent() == damage_extent::none
+                           && scrub_for_cuts_ == 0;
     if (has_version_4() && raft::now(self_) >= last_checkpoint_ + least_pause
-        && (is_worth_it || is_urgent || retries))
+        && (is_worth_it || is_urgent || retries || drops_unchecked))
       ask_for_checkpoint();
   }
 
-  void go_on_shrinking(const value_store& values) {
+  /// Scrubs and repairs see the cleaner's copies, but a start opens the files of the checkpoint.
+  void note_checks(const damage_table& damage) {
+    auto checks = upkeep_.scrubs.done + damage.repaired();
+    if (std::exchange(checks_, checks) != checks)
+      lists_unchecked_files_ = true;
+    if (!folder_.is_sweeping() && folder_.obsolete_bytes() == 0)
+      lists_unchecked_files_ = false;
+  }
+
+  void go_on_shrinking() {
     if (shrink_checkpoints_ == 0) {
       shrink_order_ = upkeep_.cleaned_order();
-      auto why = values.trouble();
-      shrink_problem_ = why.writing.empty() ? why.cleaning : why.writing;
+      shrink_problem_ = upkeep_.cleaning_problem();
     }
     // Before version 4 there are no checkpoints, and so none that keeps a file.
     if (shrink_checkpoints_ < checkpoints_for_shrink && has_version_4()) {
@@ -174,11 +186,17 @@ private:
     failures_ = x.code == raft::errc::none
                   ? 0
                   : std::min(failures_ + 1, attempts_for_space);
-    if (failures_ == attempts_for_space)
-      folder_.give_up_checkpoint();
-    if (x.code != raft::errc::none)
+    if (x.code == raft::errc::none)
+      lists_unchecked_files_ = false;
+    else
       shrink_problem_ = x.text.empty() ? std::string{to_string(x.code)}
                                        : x.text;
+    if (failures_ < attempts_for_space)
+      return;
+    folder_.give_up_checkpoint();
+    // The cleaner may wait for a checkpoint.
+    if (shrink_checkpoints_ == 0)
+      upkeep_.end_shrink(upkeep_.shrinks.given, shrink_problem_);
   }
 
   void report_trouble(const value_store& values) {
@@ -330,6 +348,9 @@ private:
   raft::time_point last_checkpoint_ = raft::time_point::min();
   /// How many checkpoints have failed in a row.
   int failures_ = 0;
+  /// Changes with each scrub and each repair.
+  uint64_t checks_ = 0;
+  bool lists_unchecked_files_ = false;
   bool lacks_files_ = false;
   uint64_t cut_files_ = 0;
   /// Zero when the values of these files are known to be intact.

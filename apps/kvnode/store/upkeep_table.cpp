@@ -52,8 +52,12 @@ void upkeep_table::follow(const kv_state& state) {
 
 void upkeep_table::free_space(const kv_state& state, const collector& collect) {
   auto& values = *state.values;
-  if (shrink_order_ > cleaned_order_ && values.has_shrunk())
-    cleaned_order_ = shrink_order_;
+  if (shrink_order_ > cleaned_order_)
+    if (auto problem = values.end_of_shrink()) {
+      std::lock_guard guard{mutex_};
+      cleaning_problem_ = std::move(*problem);
+      cleaned_order_ = shrink_order_;
+    }
   if (starting_.order == 0 && shrinks.given > shrink_order_)
     starting_ = {shrinks.given, state.history.begin()};
   has_garbage_ = collect(has_damaged_garbage_ || starting_.order != 0
@@ -67,6 +71,11 @@ void upkeep_table::free_space(const kv_state& state, const collector& collect) {
   }
   if (!is_busy_ || ++pieces_ % pieces_between_tidyings == 0)
     values.tidy();
+}
+
+std::string upkeep_table::cleaning_problem() {
+  std::lock_guard guard{mutex_};
+  return cleaning_problem_;
 }
 
 void upkeep_table::end_shrink(uint64_t order, std::string problem) {

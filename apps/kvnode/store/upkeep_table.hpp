@@ -75,6 +75,9 @@ public:
     return cleaned_order_;
   }
 
+  /// Returns why the cleaner has failed for that order, or an empty text.
+  std::string cleaning_problem();
+
   /// Returns the values that are ready for other members.
   std::vector<value_copy> take_copies();
 
@@ -162,6 +165,7 @@ private:
   std::atomic<uint64_t> scrub_for_inherited_ = 0;
   std::mutex mutex_;
   std::vector<value_copy> copies_;
+  std::string cleaning_problem_;
   std::string shrink_problem_;
 };
 

@@ -289,10 +289,12 @@ value_place value_store::locate(const value_ref& x, bool prefers_disk) const {
                 : value_place{};
 }
 
-bool value_store::has_shrunk() const {
+std::optional<std::string> value_store::end_of_shrink() const {
   std::lock_guard guard{mutex_};
-  return finished_round_ == round_ || !trouble_.writing.empty()
-         || !trouble_.cleaning.empty();
+  auto& why = trouble_.writing.empty() ? trouble_.cleaning : trouble_.writing;
+  if (why.empty() && finished_round_ != round_)
+    return std::nullopt;
+  return why;
 }
 
 std::string value_store::refusal() const {

@@ -109,8 +109,9 @@ public:
     return flushed_ >= end;
   }
 
-  /// Whether the last `shrink` has ended, also by a failure.
-  bool has_shrunk() const;
+  /// Returns nothing while the last `shrink` goes on, and then why it has failed, or an empty
+  /// text. After a failure it may go on again.
+  std::optional<std::string> end_of_shrink() const;
 
   /// Whether the disk has refused to overwrite a damaged value, as it may with a bad sector.
   bool cannot_heal() const {
