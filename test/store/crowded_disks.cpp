@@ -228,8 +228,9 @@ TEST_CASE_FIXTURE(
     damage.add({"a", {}});
     damage.erase({"a", {}});
   }
-  sim.run_for(5s);
-  CHECK(folder().obsolete_bytes() == 0);
+  CHECK(sim.run_until([&] { return folder().obsolete_bytes() == 0; }, 5s));
+  // Until then, they may have the last good copy of another value.
+  CHECK(upkeep().scrubs.done > 0);
 }
 
 TEST_CASE("a member goes on when a part of its full disk is freed") {

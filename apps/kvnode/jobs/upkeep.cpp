@@ -139,21 +139,26 @@ private:
     // may have the last copies of values that were cut off.
     auto retries = folder_.lacks_files() && scrub_for_cuts_ == 0;
     note_checks(damage);
-    auto drops_unchecked = lists_unchecked_files_
-                           && damage.extent() == damage_extent::none
-                           && scrub_for_cuts_ == 0;
+    auto follows_scrub = drops_obsolete_
+                         && damage.extent() == damage_extent::none
+                         && scrub_for_cuts_ == 0;
     if (has_version_4() && raft::now(self_) >= last_checkpoint_ + least_pause
-        && (is_worth_it || is_urgent || retries || drops_unchecked))
+        && (is_worth_it || is_urgent || retries || follows_scrub))
       ask_for_checkpoint();
   }
 
   /// Scrubs and repairs see the cleaner's copies, but a start opens the files of the checkpoint.
+  /// These may also have the last good copy of a value, so only a whole scrub lets them go.
   void note_checks(const damage_table& damage) {
-    auto checks = upkeep_.scrubs.done + damage.repaired();
-    if (std::exchange(checks_, checks) != checks)
-      lists_unchecked_files_ = true;
-    if (!folder_.is_sweeping() && folder_.obsolete_bytes() == 0)
-      lists_unchecked_files_ = false;
+    auto has_obsolete = folder_.is_sweeping() || folder_.obsolete_bytes() > 0;
+    if (auto count = damage.repaired();
+        std::exchange(repaired_, count) != count) {
+      drops_obsolete_ = false;
+      wants_scrub_ = wants_scrub_ || folder_.obsolete_bytes() > 0;
+    }
+    uint64_t scrubs = upkeep_.scrubs.done;
+    auto has_scrubbed = std::exchange(scrubs_, scrubs) != scrubs;
+    drops_obsolete_ = has_obsolete && (drops_obsolete_ || has_scrubbed);
   }
 
   void go_on_shrinking() {
@@ -187,7 +192,7 @@ private:
                   ? 0
                   : std::min(failures_ + 1, attempts_for_space);
     if (x.code == raft::errc::none)
-      lists_unchecked_files_ = false;
+      drops_obsolete_ = false;
     else
       shrink_problem_ = x.text.empty() ? std::string{to_string(x.code)}
                                        : x.text;
@@ -348,9 +353,10 @@ private:
   raft::time_point last_checkpoint_ = raft::time_point::min();
   /// How many checkpoints have failed in a row.
   int failures_ = 0;
-  /// Changes with each scrub and each repair.
-  uint64_t checks_ = 0;
-  bool lists_unchecked_files_ = false;
+  /// The counts that `note_checks` has last seen.
+  uint64_t scrubs_ = 0;
+  uint64_t repaired_ = 0;
+  bool drops_obsolete_ = false;
   bool lacks_files_ = false;
   uint64_t cut_files_ = 0;
   /// Zero when the values of these files are known to be intact.
