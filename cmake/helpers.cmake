@@ -247,8 +247,6 @@ endfunction()
 function(caf_raft_target_joined target)
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "[.]cpp$")
-  # These have compile options of their own.
-  list(FILTER sources EXCLUDE REGEX "_avx2[.]cpp$")
   list(REMOVE_ITEM sources ${caf_raft_mutated})
   list(LENGTH sources count)
   if(NOT CAF_RAFT_JOIN OR count LESS 2)

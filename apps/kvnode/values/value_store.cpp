@@ -1,10 +1,11 @@
 #include "kvnode/values/value_store.hpp"
 
-#include "kvnode/values/checksum.hpp"
-
 #include <caf/raft/assert.hpp>
 
 #include <fmt/format.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include <algorithm>
 #include <cstring>
@@ -20,6 +21,13 @@ constexpr size_t releases_in_batch = 1024;
 
 /// While the disk is full, so many times the usual memory may wait for it.
 constexpr uint64_t memory_on_full_disk = 4;
+
+/// Not a CRC: all values of one size that end with their own CRC have the same one, and the
+/// checksum stands for its value in comparisons.
+uint32_t checksum_of(raft::bytes_view x) {
+  // An empty value has no place, and its `value_ref` is all zeros.
+  return x.empty() ? 0 : static_cast<uint32_t>(XXH3_64bits(x.data(), x.size()));
+}
 
 /// Takes the values that a file has from the front of a sorted list.
 extent_list take_living(const extent_list& listed,

@@ -1,4 +1,4 @@
-#include "kvnode/values/checksum.hpp"
+#include "kvnode/values/value_store.hpp"
 
 #include <doctest/doctest.h>
 
@@ -10,7 +10,7 @@ using namespace kvnode;
 // Checkpoints have these numbers, and members compare them.
 TEST_CASE("a checksum is the same on each processor and at each address") {
   // From XXH3_64bits of libxxhash 0.8.1.
-  const std::pair<size_t, uint32_t> rows[]
+  const std::pair<uint32_t, uint32_t> rows[]
     = {{0, 0x00000000},    {1, 0x074eecdb},    {240, 0x957fe865},
        {241, 0x421c6d02},  {1023, 0xac495685}, {1024, 0xa45b2aa5},
        {1025, 0x8f28186e}, {4096, 0x04f1bc71}, {100003, 0xcf61e369}};
@@ -20,6 +20,7 @@ TEST_CASE("a checksum is the same on each processor and at each address") {
       std::vector<std::byte> all(offset);
       for (size_t i = 0; i < row.first; ++i)
         all.push_back(static_cast<std::byte>(i % 251));
-      CHECK(checksum_of(std::span{all}.subspan(offset)) == row.second);
+      CHECK(
+        is_intact({0, row.first, row.second}, std::span{all}.subspan(offset)));
     }
 }
