@@ -221,16 +221,24 @@ TEST_CASE_FIXTURE(
   littered_cluster,
   "a start needs no file that a scrub or a repair has skipped") {
   auto& damage = cluster.process(id)->content->state()->damage;
+  auto repair = [&] {
+    damage.add({"a", {}});
+    damage.erase({"a", {}});
+  };
+  uint64_t scrubs = 1;
   SUBCASE("after a scrub") {
     upkeep().scrubs.give();
   }
   SUBCASE("after a repair") {
-    damage.add({"a", {}});
-    damage.erase({"a", {}});
+    repair();
+  }
+  SUBCASE("after a repair during a scrub") {
+    scrubs = upkeep().scrubs.give() + 1;
+    repair();
   }
   CHECK(sim.run_until([&] { return folder().obsolete_bytes() == 0; }, 5s));
   // Until then, they may have the last good copy of another value.
-  CHECK(upkeep().scrubs.done > 0);
+  CHECK(upkeep().scrubs.done == scrubs);
 }
 
 TEST_CASE("a member goes on when a part of its full disk is freed") {

@@ -148,16 +148,19 @@ private:
   }
 
   /// Scrubs and repairs see the cleaner's copies, but a start opens the files of the checkpoint.
-  /// These may also have the last good copy of a value, so only a whole scrub lets them go.
+  /// These may also have the last good copy of a value, so they go only after a scrub that has
+  /// begun after the last repair.
   void note_checks(const damage_table& damage) {
     auto has_obsolete = folder_.is_sweeping() || folder_.obsolete_bytes() > 0;
     if (auto count = damage.repaired();
         std::exchange(repaired_, count) != count) {
       drops_obsolete_ = false;
+      outdated_scrub_ = upkeep_.scrubs.given;
       wants_scrub_ = wants_scrub_ || folder_.obsolete_bytes() > 0;
     }
-    uint64_t scrubs = upkeep_.scrubs.done;
-    auto has_scrubbed = std::exchange(scrubs_, scrubs) != scrubs;
+    uint64_t scrub = upkeep_.scrubs.done;
+    auto has_scrubbed = scrub > outdated_scrub_;
+    outdated_scrub_ = std::max(outdated_scrub_, scrub);
     drops_obsolete_ = has_obsolete && (drops_obsolete_ || has_scrubbed);
   }
 
@@ -353,8 +356,8 @@ private:
   raft::time_point last_checkpoint_ = raft::time_point::min();
   /// How many checkpoints have failed in a row.
   int failures_ = 0;
-  /// The counts that `note_checks` has last seen.
-  uint64_t scrubs_ = 0;
+  /// The last scrub that `note_checks` has seen end, or that was ordered before a repair.
+  uint64_t outdated_scrub_ = 0;
   uint64_t repaired_ = 0;
   bool drops_obsolete_ = false;
   bool lacks_files_ = false;
