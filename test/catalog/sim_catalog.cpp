@@ -8,6 +8,8 @@
 #include "fixtures/scratch_directory.hpp"
 #include "fixtures/tally.hpp"
 
+#include <deque>
+
 namespace sharded_test {
 
 namespace {
@@ -1326,6 +1328,46 @@ TEST_CASE("a restored member needs no more room than the trial before it") {
                   errc::rejected, "on_drop cannot delete");
     CHECK(*it.use(1, "a", total{}) == 2);
   }
+}
+
+TEST_CASE("a restore or recovery fails if its new member does not work") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  for (auto is_recovery : {false, true})
+    for (std::string cause : {"the disk is full", "the files are in use"}) {
+      CAPTURE(is_recovery);
+      CAPTURE(cause);
+      with_group it{{.halt_failed_groups = true}};
+      it.lead_catalog_at_node_5();
+      it.all.save(server_id{1}, path).value();
+      // The replay and the trial get the machines before that of the member.
+      auto before_member = is_recovery ? 2 : 1;
+      std::deque<std::set<group_id>> disks;
+      it.other_machine = [&](const auto& group) {
+        auto& databases = disks.emplace_back();
+        if (group.id != it.id && before_member-- <= 0 && !cause.empty()) {
+          if (cause == "the files are in use")
+            throw std::runtime_error{cause};
+          databases.insert(group.id);
+        }
+        return std::make_unique<cramped>(group.id, &databases);
+      };
+      it.restart(server_id{1});
+      if (is_recovery)
+        it.crash({2, 3});
+      it.sim.run_for(10s);
+      auto why
+        = is_recovery
+            ? it.call(1, in_catalog::recover_here{"a"}).error()
+            : it.all.restore(server_id{1}, path, {.replace = true}).error();
+      CHECK(why.code == errc::machine_failed);
+      CHECK(why.text.find(", but it does not work") != why.text.npos);
+      CHECK(why.text.find(std::exchange(cause, "")) != why.text.npos);
+      INFO("the advice works");
+      it.call(4, in_catalog::mend_group{"a"}).value();
+      it.sim.run_for(10s);
+      CHECK(*it.use(4, "a", total{}) == 1);
+    }
 }
 
 TEST_CASE("what a factory has made for an interrupted restore is dropped") {

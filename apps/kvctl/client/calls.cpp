@@ -152,7 +152,7 @@ call_result call(const request& asked, const options& opts,
     } else {
       auto limits = shortened(next->limits, opts.timeout - since(start, env));
       if (asked.loads_state && !opts.is_timeout_given)
-        limits.silence = limits.total = std::chrono::minutes(10);
+        limits.silence = limits.total = usual_limit_for_load;
       result.answer = env.send(to, asked, limits);
       probed.clear();
     }

@@ -12,6 +12,10 @@
 
 namespace kvctl {
 
+/// How long a node may take to load a state, unless --timeout is given.
+inline constexpr std::chrono::milliseconds usual_limit_for_load
+  = std::chrono::minutes(10);
+
 /// How long to wait for a connection, and for /status, which a member answers
 /// within 400 ms.
 constexpr std::chrono::milliseconds status_limit{2000};

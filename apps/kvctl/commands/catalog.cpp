@@ -75,6 +75,9 @@ action catalog_change(const std::string& route, effect_t effect,
               env.print(opts.json ? json_line(answer)
                                   : describe(answer) + "\n");
             }
+            // Its text says what a recovery has done.
+            if (route.starts_with("recover") && is_machine_failure(sent.answer))
+              return command_result{outcome::refused, reason_of(sent.answer)};
             return sent.end;
           },
           effect};

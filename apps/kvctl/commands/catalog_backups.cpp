@@ -1,5 +1,6 @@
 #include "kvctl/client/calls.hpp"
 #include "kvctl/commands/families.hpp"
+#include "kvctl/text/encoding.hpp"
 #include "kvctl/text/output.hpp"
 
 #include <caf/raft/backup/new_file.hpp>
@@ -113,8 +114,10 @@ public:
       auto answer = post(replace ? "restore?replace" : "restore", x);
       if (!answer)
         return answer.error();
+      sent_at_ = env_.now();
       return answer->at("taken").get<bool>();
     };
+    result.has_loaded = std::bind_front(&restoring_node::has_loaded, this);
     result.end = [this](const auto& x) -> result_of<std::string> {
       auto answer = post("resume", as_text(to_fields(x)));
       if (!answer)
@@ -128,15 +131,45 @@ public:
   std::optional<outcome> code;
 
 private:
-  caf::raft::result_of<json> post(const std::string& route,
-                                  std::string_view body) {
+  call_result send(const std::string& route, std::string_view body) const {
     request asked{.method = "POST",
                   .target = "/_api/catalog/" + route,
                   .effect = effect_t::each,
                   .check_with = "kvctl groups",
                   .loads_state = true};
     asked.body = body;
-    auto sent = call(asked, opts_, env_);
+    return call(asked, opts_, env_);
+  }
+
+  caf::raft::result_of<bool> has_loaded(const std::string& name) {
+    using caf::raft::errc;
+    using caf::raft::failure;
+    auto sent = send("await-load?name=" + percent_encoded(name), {});
+    if (sent.answer.status == 404) {
+      if (!std::exchange(has_warned_, true))
+        env_.warn("this node runs 0.3.0, which cannot tell whether the "
+                  "restored groups work. Check them with kvctl catalog");
+      return true;
+    }
+    if (sent.end.code != outcome::done) {
+      auto has_failed = is_machine_failure(sent.answer);
+      code = has_failed ? outcome::refused : outcome::unknown;
+      return failure{has_failed ? errc::machine_failed : errc::outcome_unknown,
+                     reason_of(sent.answer)};
+    }
+    auto is_loaded = json::parse(sent.answer.body).at("loaded").get<bool>();
+    if (is_loaded
+        || env_.now() - sent_at_
+             < (opts_.is_timeout_given ? opts_.timeout : usual_limit_for_load))
+      return is_loaded;
+    code = outcome::unknown;
+    return failure{errc::outcome_unknown,
+                   "its member has not loaded the state within --timeout"};
+  }
+
+  caf::raft::result_of<json> post(const std::string& route,
+                                  std::string_view body) {
+    auto sent = send(route, body);
     // A node with 0.3.0 has no messages, and none of the steps for them.
     if (sent.answer.status == 404 && !route.starts_with("restore"))
       return json::object();
@@ -151,6 +184,9 @@ private:
 
   options opts_;
   const environment& env_;
+  /// When the node has taken the last record.
+  std::chrono::steady_clock::time_point sent_at_;
+  bool has_warned_ = false;
 };
 
 command_result restore_groups(const std::string& path,

@@ -52,6 +52,11 @@ bool is_served(const reply& x) {
   return x.kind == reply::kind_t::answered && x.status < 500;
 }
 
+bool is_machine_failure(const reply& x) {
+  return message_in(x)
+         && nlohmann::json::parse(x.body).at("error") == "machine_failed";
+}
+
 std::string reason_of(const reply& x) {
   if (x.kind != reply::kind_t::answered)
     return x.problem;

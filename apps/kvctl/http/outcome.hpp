@@ -49,6 +49,9 @@ outcome judge(effect_t effect, const reply& x);
 /// Whether this is an answer other than a failure of the server.
 bool is_served(const reply& x);
 
+/// Whether the server says that a state machine has failed.
+bool is_machine_failure(const reply& x);
+
 /// Describes a reply that is not a success, for people.
 std::string reason_of(const reply& x);
 

@@ -87,6 +87,74 @@ TEST_CASE("a backup without groups fails, and replaces no file") {
   CHECK(x.saved() == "old");
 }
 
+TEST_CASE("a restore of groups succeeds only if their members have loaded") {
+  namespace in_backup = caf::raft::in_backup;
+  kvnode::testing::temporary_file file{""};
+  in_backup::writer backup;
+  std::string content;
+  for (uint64_t i : {1, 2}) {
+    in_backup::saved_group group{.name = "g " + std::to_string(i),
+                                 .id = caf::raft::group_id{i}};
+    group.state.last = {caf::raft::term_t{1}, caf::raft::index_t{1}};
+    for (auto& x : in_backup::parts_of(group, caf::raft::bytes(1)))
+      content += backup.add(x);
+  }
+  std::ofstream{file.name()} << content << backup.finish();
+  auto loaded = success(R"({"loaded":true})");
+  auto loading = success(R"({"loaded":false})");
+  auto halted = refusal(504);
+  halted.body = R"({"error":"machine_failed","message":"no room"})";
+  struct row {
+    /// The last one is repeated.
+    std::vector<reply> answers;
+    outcome code;
+    std::string text;
+    int sent;
+  };
+  for (auto& x : std::vector<row>{
+         {{loading, loading, loaded}, outcome::done, "", 2},
+         {{refusal(404)}, outcome::done, "cannot tell", 2},
+         {{loading, halted}, outcome::refused, "does not work: no room", 1},
+         {{loaded, halted}, outcome::refused, "'g 2' is restored, but", 2},
+         {{loading}, outcome::unknown, "within --timeout", 1},
+         {{refusal(409)}, outcome::unknown, "not known whether it works", 1},
+         {{not_sent()}, outcome::unknown, "not known whether it works", 1}}) {
+    CAPTURE(x.text);
+    std::chrono::steady_clock::time_point now;
+    size_t asked_before = 0;
+    auto sent = 0;
+    std::string said;
+    environment env;
+    env.send = [&](auto&, const request& asked, auto&) {
+      now += std::chrono::seconds(1);
+      sent += asked.target == "/_api/catalog/restore" ? 1 : 0;
+      if (asked.target.starts_with("/_api/catalog/await-load?name=g%20"))
+        return x.answers[std::min(asked_before++, x.answers.size() - 1)];
+      return success(R"({"taken":true})");
+    };
+    env.now = [&] { return now; };
+    env.pause = [](auto) {};
+    env.print = [](auto) { return true; };
+    env.warn = [&](auto line) { said += line; };
+    auto end = run_line({"catalog", "restore", file.name()}, "h:1", env);
+    CHECK(end.code == x.code);
+    CHECK((said + end.problem).find(x.text) != std::string::npos);
+    CHECK(sent == x.sent);
+  }
+}
+
+TEST_CASE("a recovery whose member fails does not claim that nothing is done") {
+  auto halted = refusal(504);
+  halted.body = R"({"error":"machine_failed","message":"recovered, but"})";
+  environment env;
+  env.send = [&](auto&, auto&, auto&) { return halted; };
+  env.now = [] { return std::chrono::steady_clock::time_point{}; };
+  env.pause = [](auto) {};
+  auto end = run_line({"catalog", "recover", "a", "--yes"}, "h:1", env);
+  CHECK(end.code == outcome::refused);
+  CHECK(end.problem == "recovered, but");
+}
+
 TEST_CASE("members of an older release are passed over") {
   backup_stage x;
   CHECK(x.run({"backup", "-"}).problem.find("a release without backups")

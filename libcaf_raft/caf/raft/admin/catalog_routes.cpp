@@ -133,6 +133,14 @@ result_of<json> restore_group(const catalog_call& x) {
   return json{{"taken", *is_taken}};
 }
 
+result_of<json> await_load(const catalog_call& x) {
+  auto is_loaded
+    = in_backup::restore_target_at(x.groups, false).has_loaded(x.text("name"));
+  if (!is_loaded)
+    return is_loaded.error();
+  return json{{"loaded", *is_loaded}};
+}
+
 failure unreadable_step() {
   return {errc::invalid_argument, "the body is no step of a restore"};
 }
@@ -281,6 +289,7 @@ std::vector<application_route> catalog_changes(const groups_ptr& of) {
           row("/catalog/recover", recover_group),
           row("/catalog/restore", restore_group),
           row("/catalog/begin-restore", begin_restore),
+          row("/catalog/await-load", await_load),
           row("/catalog/resume", resume_messages)};
 }
 

@@ -27,21 +27,35 @@ std::string progress_of(const restore_report& x) {
                      x.restored.size(), x.restored.front());
 }
 
+result_of<done> await_load(const std::string& name, const restore_target& at) {
+  result_of<bool> is_loaded = !at.has_loaded;
+  while (is_loaded && !*is_loaded)
+    is_loaded = at.has_loaded(name);
+  return is_loaded ? result_of<done>{done{}} : failed_load(is_loaded.error());
+}
+
 result_of<restore_report> send_each(backup_reader& from, contents groups,
-                                    const record_sender& send) {
+                                    const restore_target& to) {
   restore_report result;
   for (auto& x : groups) {
     if (x.name.empty() && x.problem.empty())
       x.problem = "it is in no catalog, so it needs in_backup::found_cluster, "
                   "unless the cluster has begun that way";
-    if (!x.problem.empty())
+    if (!x.problem.empty()) {
       result.left_out.push_back(x);
-    else if (auto is_taken = send_group(from, x, send))
-      (*is_taken ? result.restored : result.kept).push_back(x.name);
-    else
+      continue;
+    }
+    auto is_taken = send_group(from, x, to.send);
+    if (!is_taken)
       return failure{is_taken.error().code,
                      fmt::format("group '{}': {}{}", x.name,
                                  is_taken.error().text, progress_of(result))};
+    if (auto ok = *is_taken ? await_load(x.name, to) : done{}; !ok)
+      return failure{ok.error().code,
+                     fmt::format("group '{}' is restored, but {}. The restore "
+                                 "has stopped here, so repeat it afterwards{}",
+                                 x.name, ok.error().text, progress_of(result))};
+    (*is_taken ? result.restored : result.kept).push_back(x.name);
   }
   return result;
 }
@@ -62,6 +76,17 @@ result_of<done> begin_in_steps(in_catalog::begin_restore all,
 }
 
 } // namespace
+
+failure failed_load(const failure& why) {
+  if (why.code == errc::machine_failed)
+    return {why.code, fmt::format("it does not work: {}. Remove the cause, and "
+                                  "run kvctl catalog mend with its name",
+                                  why.text)};
+  return {errc::outcome_unknown,
+          fmt::format("it is not known whether it works: {}. Check it with "
+                      "kvctl catalog",
+                      why.text.empty() ? to_string(why.code) : why.text)};
+}
 
 result_of<restore_report> restore_groups(const std::string& path,
                                          const restore_options& cfg,
@@ -86,10 +111,10 @@ result_of<restore_report> restore_groups(const std::string& path,
     return failure{errc::invalid_argument,
                    fmt::format("{} has no group '{}'", path, cfg.only)};
   if (!to.begin || all.names.empty())
-    return send_each(*file, wanted, to.send);
+    return send_each(*file, wanted, to);
   if (auto ok = begin_in_steps(all, to); !ok)
     return ok.error();
-  auto result = send_each(*file, wanted, to.send);
+  auto result = send_each(*file, wanted, to);
   // The groups have to be compared at once. Without names, the step ends all restores.
   if (all.names.size() > in_catalog::max_names_in_step)
     all.names.clear();

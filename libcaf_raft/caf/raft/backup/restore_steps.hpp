@@ -43,9 +43,17 @@ struct restore_target {
   record_sender send;
   /// Returns `restore_report::in_doubt`.
   std::function<result_of<std::string>(const in_catalog::end_restore&)> end;
+  /// Returns whether the node's member of a restored group has loaded its state, after waiting
+  /// for about a second at most. Fails with `machine_failed` if the member cannot work.
+  std::function<result_of<bool>(const std::string& name)> has_loaded{};
 };
 
-/// As `send_groups`, with the steps that groups with messages need before and after it.
+/// Turns a failure of `restore_target::has_loaded` into `machine_failed` or `outcome_unknown`, with a
+/// text that follows "the group is restored, but". Other codes would claim that nothing was done.
+failure failed_load(const failure& why);
+
+/// As `send_groups`, with the steps that groups with messages need before and after it. Sends
+/// a group only when the one before it is loaded.
 result_of<restore_report> restore_groups(const std::string& path,
                                          const restore_options& cfg,
                                          const restore_target& to);

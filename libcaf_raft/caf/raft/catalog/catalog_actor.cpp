@@ -34,7 +34,7 @@ public:
     = receiver_of<create, open, list, remove, get_members, change, get_state,
                   move_group, retire_node, mend_group, drop_versions,
                   get_overview, recover_here, watch_members, get_client_door,
-                  advertise, get_backup_sources, restore_part, begin_restore,
+                  advertise, get_backup_sources, restore_step, begin_restore,
                   end_restore, report_backup,
                   // from the catalog's own group
                   table, applied_command, as_client::feed_ended,
@@ -113,8 +113,12 @@ public:
     answer_with(self, restorer_.recover(x));
   }
 
-  void on(restore_part& x) {
-    answer_with(self, restorer_.restore(std::move(x)));
+  void on(restore_step& x) {
+    if (auto* part = std::get_if<restore_part>(&x.what))
+      answer_with(self, restorer_.restore(std::move(*part)));
+    else
+      answer_with(self,
+                  restorer_.has_loaded(std::get<await_load>(x.what).name));
   }
 
   void on(const begin_restore& x) {

@@ -6,6 +6,8 @@
 #include "caf/raft/cluster/placement.hpp"
 #include "caf/raft/interfaces/actors.hpp"
 
+#include <variant>
+
 // The library's own requests to the catalog of a node.
 
 namespace caf::raft::in_catalog {
@@ -60,6 +62,16 @@ struct restore_part {
   bool replace = false;
 };
 
+/// Returns as `in_backup::restore_target::has_loaded`.
+struct await_load {
+  std::string name;
+};
+
+/// One message for both, since all type ids of `own_messages` are taken.
+struct restore_step {
+  std::variant<restore_part, await_load> what;
+};
+
 /// Makes a `caller_actor` call a function.
 struct run_function {
   std::function<void()> f;
@@ -70,7 +82,7 @@ using caller_actor = receiver_of<run_function>;
 using node_handle = handle_with<
   caf::result<client_door>(get_client_door), caf::result<void>(advertise),
   caf::result<backup_sources>(get_backup_sources),
-  caf::result<bool>(restore_part), caf::result<void>(begin_restore),
+  caf::result<bool>(restore_step), caf::result<void>(begin_restore),
   caf::result<std::string>(end_restore),
   caf::result<group_info>(report_backup)>;
 
@@ -80,7 +92,7 @@ struct own_messages
       detail::distinct<detail::joined<
         detail::registered_messages<table>,
         raft::list<get_client_door, client_door, advertise, get_backup_sources,
-                   backup_sources, restore_part, run_function>>>> {};
+                   backup_sources, restore_step, run_function>>>> {};
 
 static_assert(own_messages::end <= detail::first_machine_type_id);
 

@@ -1,3 +1,4 @@
+#include "caf/raft/backup/restore_steps.hpp"
 #include "caf/raft/catalog/group_restorer.hpp"
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/cluster/patience.hpp"
@@ -248,7 +249,16 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   if (!doubts)
     co_return doubts;
   catalog_.node.actors.say.of_group(x.id).warning("recovered: " + evidence);
-  co_return doubts->empty() ? evidence : evidence + "\n" + *doubts;
+  auto report = doubts->empty() ? evidence : evidence + "\n" + *doubts;
+  result_of<bool> is_loaded = false;
+  while (is_loaded && !*is_loaded)
+    is_loaded = co_await has_loaded(x.name);
+  if (is_loaded)
+    co_return report;
+  auto why = in_backup::failed_load(is_loaded.error());
+  why.text = fmt::format("the group is recovered, but {}.\n{}", why.text,
+                         report);
+  co_return why;
 }
 
 /// Gives the rebuilt group its name.

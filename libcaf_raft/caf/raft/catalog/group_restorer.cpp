@@ -1,14 +1,25 @@
 #include "caf/raft/catalog/group_restorer.hpp"
 
 #include "caf/raft/catalog/former_group.hpp"
+#include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/core/ledger/ledger.hpp"
+#include "caf/raft/core/quorum.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
+#include "caf/raft/server/snapshot_export.hpp"
 
 #include <fmt/format.h>
 
 namespace caf::raft::in_catalog {
+
+namespace {
+
+/// The pause between two looks at a member that loads doubles up to this. Then the client has
+/// to ask again, so that a slow loader holds up neither an admin server nor its end.
+constexpr timespan longest_pause_during_load = std::chrono::milliseconds(512);
+
+} // namespace
 
 /// Loads a state into a spare state machine, so that no group is replaced by a state that the
 /// program cannot load. Its functions call the application.
@@ -271,6 +282,34 @@ task<result_of<done>> group_restorer::try_part(chunk_ptr chunk, bool is_last) {
   co_return failure{errc::rejected,
                     fmt::format("{}, so nothing was replaced: {}", problem,
                                 ok.error().text)};
+}
+
+/// The trial proves only that the state is good. The member may still lack space or files.
+task<result_of<bool>> group_restorer::has_loaded(std::string name) {
+  // An older copy still has the replaced group.
+  auto ok = co_await catalog_.catch_up();
+  if (!ok)
+    co_return ok.error();
+  auto& state = catalog_.state;
+  for (timespan pause = std::chrono::milliseconds(1);
+       pause <= longest_pause_during_load; pause *= 2) {
+    auto x = state.at(name);
+    if (core::find_member(x.members, catalog_.me()) == nullptr)
+      co_return failure{errc::outcome_unknown,
+                        "this node has no member of the group"};
+    auto machine = state.details_of(name, catalog_.me()).machine;
+    if (!machine.problem.empty() && !may_be_slow(machine))
+      co_return failure{errc::machine_failed, machine.problem};
+    if (members_.find(x.id) != nullptr) {
+      group_actor member = members_.find(x.id)->member;
+      auto own = co_await fetch_status(self, member);
+      // Its log begins after the saved state.
+      if (own && own->applied_index && own->machine_version.problem.empty())
+        co_return true;
+    }
+    co_await in_actor::sleep_for(self, pause);
+  }
+  co_return false;
 }
 
 /// A former group that does not answer is no reason to refuse, since a restore is also the way

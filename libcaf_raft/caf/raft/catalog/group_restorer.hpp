@@ -23,6 +23,9 @@ public:
   /// @returns A line for each doubt.
   task<result_of<std::string>> end(end_restore request);
 
+  /// See `in_backup::restore_target::has_loaded`.
+  task<result_of<bool>> has_loaded(std::string name);
+
   /// In group_recovery.cpp.
   task<result_of<std::string>> recover(recover_here request);
 

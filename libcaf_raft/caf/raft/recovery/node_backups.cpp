@@ -116,7 +116,8 @@ result_of<contents> save(node& from, const std::string& path) {
 
 result_of<bool> restore_record(const running_groups& to, std::string record,
                                bool replace) {
-  return ask_catalog(to, in_catalog::restore_part{std::move(record), replace});
+  return ask_catalog(to, in_catalog::restore_step{in_catalog::restore_part{
+                           std::move(record), replace}});
 }
 
 restore_target restore_target_at(const running_groups& to, bool replace) {
@@ -124,7 +125,10 @@ restore_target restore_target_at(const running_groups& to, bool replace) {
   auto send = [&to, replace](std::string record) {
     return restore_record(to, std::move(record), replace);
   };
-  return {step, send, step};
+  auto has_loaded = [step](const std::string& name) {
+    return step(in_catalog::restore_step{in_catalog::await_load{name}});
+  };
+  return {step, send, step, has_loaded};
 }
 
 result_of<restore_report> restore(node& to, const std::string& path,

@@ -455,9 +455,13 @@ sim_catalog::restore(server_id at, const std::string& path,
     return ask_as<in_catalog::node_handle>(at, x, door::node);
   };
   auto send = [&](std::string record) {
-    return step(in_catalog::restore_part{std::move(record), cfg.replace});
+    return step(in_catalog::restore_step{
+      in_catalog::restore_part{std::move(record), cfg.replace}});
   };
-  return in_backup::restore_groups(path, cfg, {step, send, step});
+  auto has_loaded = [&](const std::string& name) {
+    return step(in_catalog::restore_step{in_catalog::await_load{name}});
+  };
+  return in_backup::restore_groups(path, cfg, {step, send, step, has_loaded});
 }
 
 } // namespace caf::raft::testing
