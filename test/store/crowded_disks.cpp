@@ -24,6 +24,9 @@ using raft::server_id;
 /// Holds the living values and the reserve, but less than the values that may wait in memory.
 constexpr uint64_t least_freed = 80'000;
 
+/// The values of all keys, the one that the last write has replaced, and the newest file.
+constexpr uint64_t most_after_shrink = 8 * 1000 + 60 * 100 + 1000 + 8192;
+
 store_options options_of(uint64_t seed) {
   store_options result{.compares_states = false,
                        .value_sizes = value_settings{.recent_bytes = 32 << 10,
@@ -56,13 +59,19 @@ public:
     // Then checkpoints fail, too.
     if (cluster_.draw(2) == 0)
       sim_.fill_disk(id, 4 << 20);
-    sim_.run_for(cluster_.draw(6000) * 1ms);
+    for (auto i = 0; i < 2; ++i) {
+      if (cluster_.draw(3) == 0)
+        upkeep(id).shrinks.give();
+      sim_.run_for(cluster_.draw(3000) * 1ms);
+    }
     count_troubles(id);
     sim_.clear_disk(id);
     files.capacity = files.size() + least_freed + cluster_.draw(least_freed);
     sim_.run_for(cluster_.draw(2) * 1s);
     writes_ = false;
     require_recovery(id);
+    if (cluster_.draw(2) == 0)
+      require_shrink(id);
   }
 
   void check_states() {
@@ -76,6 +85,19 @@ private:
     return *cluster_.process(id)->content->state()->values;
   }
 
+  upkeep_table& upkeep(server_id id) {
+    return cluster_.process(id)->content->upkeep();
+  }
+
+  void compact_at(server_id id) {
+    auto newest = cluster_.truth.newest();
+    cluster_.truth.allow_compaction(newest);
+    // `ask` would take an equal command of a job for a repetition.
+    raft::post_from_outside(
+      cluster_.process(id)->group,
+      raft::submit{.payload = encode_request(compact_history{newest})});
+  }
+
   /// Clients compact what was applied, and wait for that. So the living values
   /// are few at each place in the log, however slow the disks are.
   bool has_short_history() {
@@ -83,13 +105,8 @@ private:
     if (!leader)
       return false;
     auto newest = cluster_.truth.newest();
-    if (cluster_.draw(4) == 0) {
-      cluster_.truth.allow_compaction(newest);
-      // `ask` would take an equal command of a job for a repetition.
-      raft::post_from_outside(
-        cluster_.process(cluster_.any_member())->group,
-        raft::submit{.payload = encode_request(compact_history{newest})});
-    }
+    if (cluster_.draw(4) == 0)
+      compact_at(cluster_.any_member());
     // Writes that have failed are never seen.
     if (std::exchange(newest_, newest) != newest
         || sim_.now() > last_write_ + 3s)
@@ -133,6 +150,23 @@ private:
     std::optional<raft::errc> result;
     sim_.snapshot(id, only_group, 60s, [&](auto& x) { result = x.code; });
     require("take a checkpoint", [&] { return result == raft::errc::none; });
+    auto& shrinks = upkeep(id).shrinks;
+    require("end its shrink", [&] { return shrinks.is_done(shrinks.given); });
+  }
+
+  /// Leaves the living values, and garbage only in the newest file.
+  void require_shrink(server_id id) {
+    sim_.run_for(5s);
+    compact_at(id);
+    sim_.run_for(1s);
+    auto& files = cluster_.values_of(id).files;
+    auto before = files.size();
+    auto& shrinks = upkeep(id).shrinks;
+    auto order = shrinks.give();
+    REQUIRE(sim_.run_until([&] { return shrinks.is_done(order); }, 120s));
+    REQUIRE(upkeep(id).shrink_problem() == "");
+    REQUIRE(files.size() <= most_after_shrink);
+    cluster_.seen["shrink frees files"] += before > most_after_shrink ? 1 : 0;
   }
 
   bool writes_ = false;
@@ -252,7 +286,7 @@ TEST_CASE("a member goes on when a part of its full disk is freed") {
   });
   MESSAGE(summary_of(seen));
   if (seeds.is_representative())
-    for (std::string what :
-         {"values wait in memory", "cleaner fails", "commands wait"})
+    for (std::string what : {"values wait in memory", "cleaner fails",
+                             "commands wait", "shrink frees files"})
       CHECK_MESSAGE(seen[what] > 0, "never seen: ", what);
 }
