@@ -320,10 +320,11 @@ constexpr server_id node_1{1};
 
 /// Groups a and b are on the nodes 1 to 3, and c is alone on node 5.
 struct offices {
-  explicit offices(bool has_groups = true, uint64_t seed = 1)
-    : all(settings_for(seed), [this](server_id id) {
-        auto result = updated.contains(id) ? program_of<office>(options())
-                                           : program_of<office_v1>(options());
+  explicit offices(bool has_groups = true, uint64_t seed = 1,
+                   const in_catalog::options& cfg = options())
+    : all(settings_for(seed), [this, cfg](server_id id) {
+        auto result = updated.contains(id) ? program_of<office>(cfg)
+                                           : program_of<office_v1>(cfg);
         result.types.has_outbox = id != without_outbox;
         return result;
       }) {
@@ -526,6 +527,29 @@ TEST_CASE_FIXTURE(offices, "a receiver that is down fills only its backlog") {
   CHECK(of("c").got["a"] == from_one_to(limit));
   CHECK(!contains(findings(), "stalled"));
   CHECK(!contains(findings(), "backlog"));
+}
+
+TEST_CASE("a stall ends although its last acknowledgment has timed out") {
+  auto cfg = offices::options();
+  cfg.groups.request_timeout = 300ms;
+  offices it{true, 1, cfg};
+  auto slow_senders = [&](timespan by) {
+    for (uint64_t i = 1; i <= 3; ++i)
+      it.sim.slow_disk(server_id{i}, by);
+  };
+  it.sim.run_for(5s);
+  it.deliver({"a", "c"});
+  it.sim.pause(server_id{5});
+  it.send({"a", "c"});
+  it.sim.run_for(5s);
+  REQUIRE(contains(it.findings(), "messages_stalled"));
+  slow_senders(400ms);
+  it.sim.resume(server_id{5});
+  it.sim.run_for(15s);
+  slow_senders(0ms);
+  it.sim.run_for(5s);
+  CHECK(it.of("c").got["a"] == numbers{1, 2});
+  CHECK(!contains(it.findings(), "stalled"));
 }
 
 TEST_CASE_FIXTURE(offices, "a silent receiver is named before any timeout") {

@@ -62,6 +62,16 @@ TEST_CASE(
   CHECK(offer(got, 100, 0));
 }
 
+TEST_CASE_FIXTURE(sender_fixture,
+                  "an id beside a name opens no second channel") {
+  group_address both{"north"};
+  both.id = north;
+  auto channel = send(in_machine::max_backlog - 1);
+  CHECK(sent.add(life, {{}, ++entry}, both, {bytes(1)}) == channel);
+  CHECK(sent.backlog(both) == in_machine::max_backlog);
+  CHECK(sent.is_full(both));
+}
+
 TEST_CASE("a receiver does not vouch for messages before its first one") {
   inbox got;
   offer(got, 1, 0);

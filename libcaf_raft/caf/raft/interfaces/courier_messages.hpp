@@ -14,11 +14,15 @@ struct collect_batches {
   term_t term;
   /// The batches of these channels have ended.
   std::vector<channel_id> ended{};
+  /// Asks which of them are empty. A batch that has failed may have been settled nevertheless.
+  bool asks_for_empty = false;
 };
 
 struct batches_due {
   term_t term;
   std::vector<core::message_batch> batches{};
+  /// See `collect_batches::asks_for_empty`.
+  std::vector<channel_id> empty{};
 };
 
 /// The way to a group that takes messages.

@@ -37,10 +37,15 @@ void applier_state::on(const collect_batches& msg) {
     courier_ = {msg.term};
     look_at_all_channels();
   }
+  batches_due answer{msg.term};
   for (auto id : msg.ended) {
     courier_.under_way.erase(id);
     courier_.changed.push_back(id);
+    if (msg.asks_for_empty && ledger_.messages.sent.is_empty(id))
+      answer.empty.push_back(id);
   }
+  if (!answer.empty.empty())
+    post(self_, server_, std::move(answer));
   hand_out_batches();
 }
 

@@ -111,9 +111,12 @@ courier::trip* courier::find_trip(request_id id) {
 }
 
 void courier::on(batches_due& msg) {
-  if (msg.term == term_)
-    for (auto& x : msg.batches)
-      begin(std::move(x));
+  if (msg.term != term_)
+    return;
+  for (auto id : msg.empty)
+    end_trouble(id);
+  for (auto& x : msg.batches)
+    begin(std::move(x));
 }
 
 void courier::begin(core::message_batch batch) {
@@ -152,8 +155,7 @@ void courier::fail(trip& x, std::string problem) {
 void courier::end(trip& x) {
   auto channel = x.batch.channel;
   if (x.problem.empty()) {
-    if (troubles_.erase(channel) > 0)
-      note_stalled(channel, false);
+    end_trouble(channel);
     ended_.push_back(channel);
   } else {
     auto& known = trouble_of(x);
@@ -178,7 +180,8 @@ void courier::turn_ends() {
   if (!acknowledgment_ && !to_acknowledge_.empty())
     acknowledge();
   if (!ended_.empty())
-    post(self_, applier_, collect_batches{term_, std::exchange(ended_, {})});
+    post(self_, applier_,
+         collect_batches{term_, std::exchange(ended_, {}), !troubles_.empty()});
 }
 
 time_point courier::next_deadline() const {
@@ -376,6 +379,11 @@ void courier::note_commit(trip& x, const outcome& result) {
 courier::trouble& courier::trouble_of(const trip& x) {
   return troubles_.try_emplace(x.batch.channel, trouble{{}, x.begun})
     .first->second;
+}
+
+void courier::end_trouble(channel_id id) {
+  if (troubles_.erase(id) > 0)
+    note_stalled(id, false);
 }
 
 time_point courier::next_late_trip() const {

@@ -86,6 +86,7 @@ private:
   void fail(trip& x, std::string problem);
   void end(trip& x);
   trouble& trouble_of(const trip& x);
+  void end_trouble(channel_id id);
   time_point next_late_trip() const;
   void note_late_trips();
   void note_stalled(channel_id id, bool is_stalled);

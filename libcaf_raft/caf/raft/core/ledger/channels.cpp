@@ -28,6 +28,12 @@ group_id route_in(group_life life, const channels::channel& x) {
   return x.routed_in == life ? x.route : group_id{};
 }
 
+/// The name counts then. A receiver keeps one position for each sender, so it would take the
+/// messages of a second channel for repetitions.
+bool has_name_and_id(const group_address& x) {
+  return x.id && !x.name.empty();
+}
+
 bool have_same_types(const queued_message& x, const queued_message& y) {
   auto& ours = x.content.types.text;
   auto& theirs = y.content.types.text;
@@ -47,6 +53,8 @@ uint64_t hash_of(const group_address& x) {
 channel_id channels::add(group_life life, entry_id entry,
                          const group_address& to,
                          in_machine::outgoing_message x) {
+  if (has_name_and_id(to))
+    return add(life, entry, to.name, std::move(x));
   auto overflows = total_.full > 0 && is_full(to);
   auto& id = index_of(overflows)[to];
   if (!id) {
@@ -69,11 +77,15 @@ channel_id channels::add(group_life life, entry_id entry,
 }
 
 size_t channels::backlog(const group_address& to) const {
+  if (has_name_and_id(to))
+    return backlog(to.name);
   auto i = by_receiver_.find(to);
   return i == by_receiver_.end() ? 0 : all_.at(i->second).messages.size();
 }
 
 bool channels::is_full(const group_address& to) const {
+  if (has_name_and_id(to))
+    return is_full(to.name);
   auto i = by_receiver_.find(to);
   return i != by_receiver_.end() && has_no_room(all_.at(i->second));
 }
@@ -81,6 +93,11 @@ bool channels::is_full(const group_address& to) const {
 bool channels::is_overflow(channel_id id) const {
   auto i = all_.find(id);
   return i != all_.end() && i->second.is_overflow;
+}
+
+bool channels::is_empty(channel_id id) const {
+  auto i = all_.find(id);
+  return i == all_.end() || i->second.messages.empty();
 }
 
 void channels::route(group_life life, const op::route& x) {
@@ -143,10 +160,9 @@ bool channels::settle(group_life life, const settled_range& x) {
 
 std::optional<message_batch> channels::next_batch(group_life life,
                                                   channel_id id) const {
-  auto i = all_.find(id);
-  if (i == all_.end() || i->second.messages.empty())
+  if (is_empty(id))
     return std::nullopt;
-  auto& queue = i->second;
+  auto& queue = all_.at(id);
   message_batch result{.sender = queue.messages.front().sent_in,
                        .channel = id,
                        .to = queue.to,

@@ -116,6 +116,9 @@ public:
 
   bool is_overflow(channel_id id) const;
 
+  /// Also true if the channel is gone.
+  bool is_empty(channel_id id) const;
+
   bool has_sent() const {
     return static_cast<bool>(last_);
   }
