@@ -21,6 +21,11 @@ struct run {
   raft::wall_time due{};
 };
 
+struct planned_run {
+  raft::wall_time due{};
+  raft::in_machine::timer_key timer{};
+};
+
 struct scheduler {
   using commands = raft::list<schedule, unschedule, run>;
   using queries = raft::list<>;
@@ -32,24 +37,27 @@ struct scheduler {
 
   bool apply(raft::index_t, const unschedule& x) {
     auto found = next.extract(x.job);
-    return found && timers.cancel(found.mapped());
+    return found && timers.cancel(found.mapped().timer);
   }
 
   /// Runs that were missed while there was no leader follow at once.
   bool apply(const raft::entry_info& entry, const run& x) {
-    return x.due <= entry.time && plan_after(x);
+    // Clients can send this command, too.
+    auto planned = next.find(x.job);
+    return planned != next.end() && planned->second.due == x.due
+           && x.due <= entry.time && plan_after(x);
   }
 
   bool plan_after(run x) {
     if (x.every < 10ms || x.every > 24h)
       return false;
     x.due += x.every;
-    timers.cancel(next[x.job]);
-    next[x.job] = timers.at(x.due, x);
+    timers.cancel(next[x.job].timer);
+    next[x.job] = {x.due, timers.at(x.due, x)};
     return true;
   }
 
-  std::map<std::string, raft::in_machine::timer_key> next;
+  std::map<std::string, planned_run> next;
   raft::in_machine::timers<scheduler> timers;
 };
 
@@ -81,5 +89,6 @@ int main() {
     nodes.stop(leader);
   }
   check(*raft::ask(other, unschedule{"backup"}), "it was still scheduled");
-  check(!*raft::ask(other, run{"spin", 0ms}), "a job needs a period");
+  check(!*raft::ask(other, schedule{"spin", 0ms}), "a job needs a period");
+  check(!*raft::ask(other, run{"spin", 1s}), "only a planned run counts");
 }
