@@ -518,6 +518,28 @@ TEST_CASE("the values of a shortened new file come from the log") {
   writer.check(servers, 1);
 }
 
+TEST_CASE("a stopping member leaves a shortened new file to its next start") {
+  cluster servers{{.members = 1, .args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  auto kvnode = servers.command_of(1);
+  *std::next(std::ranges::find(kvnode.args, "--shutdown-delay")) = "600000";
+  process child{kvnode};
+  overwriter writer{5};
+  writer.write_bytes(servers, 8 << 20);
+  child.send(SIGTERM);
+  auto client = servers.client(1);
+  await("the delay", [&] { return client.get("/health").status == 503; });
+  fs::resize_file(servers.data_dir(1) + "/machine-state/2.values", 0);
+  await("the finding", [&] {
+    return mentions(servers.log_of(1), "was removed or shortened. Do not");
+  });
+  CHECK(client.post("/snapshot").status != 200);
+  child.kill();
+  servers.start(1);
+  writer.check(servers, 1);
+}
+
 TEST_CASE("a member does not start again without the options from a pipe") {
   cluster servers{{.members = 1, .args = value_options()}};
   store_two_values(servers);

@@ -32,8 +32,8 @@ constexpr auto checkpoint_limit = 30min;
 constexpr int attempts_for_space = 4;
 constexpr auto pause_between_attempts = 500ms;
 
-/// The first one may have begun before the cleaner was done.
-constexpr int checkpoints_for_shrink = 2;
+/// The first request may join a checkpoint that began before the cleaner was done.
+constexpr int checkpoints_to_drop_files = 2;
 
 /// The pause between two questions for the same values doubles each time.
 constexpr raft::timespan first_pause_between_questions = 2s;
@@ -139,7 +139,7 @@ private:
     // may have the last copies of values that were cut off.
     auto retries = folder_.lacks_files() && scrub_for_cuts_ == 0;
     note_checks(damage);
-    auto follows_scrub = drops_obsolete_
+    auto follows_scrub = owed_checkpoints_ > 0
                          && damage.extent() == damage_extent::none
                          && scrub_for_cuts_ == 0;
     if (has_version_4() && raft::now(self_) >= last_checkpoint_ + least_pause
@@ -154,14 +154,17 @@ private:
     auto has_obsolete = folder_.is_sweeping() || folder_.obsolete_bytes() > 0;
     if (auto count = damage.repaired();
         std::exchange(repaired_, count) != count) {
-      drops_obsolete_ = false;
+      owed_checkpoints_ = 0;
       outdated_scrub_ = upkeep_.scrubs.given;
       wants_scrub_ = wants_scrub_ || folder_.obsolete_bytes() > 0;
     }
     uint64_t scrub = upkeep_.scrubs.done;
     auto has_scrubbed = scrub > outdated_scrub_;
     outdated_scrub_ = std::max(outdated_scrub_, scrub);
-    drops_obsolete_ = has_obsolete && (drops_obsolete_ || has_scrubbed);
+    if (has_scrubbed)
+      owed_checkpoints_ = checkpoints_to_drop_files;
+    if (!has_obsolete)
+      owed_checkpoints_ = 0;
   }
 
   void go_on_shrinking() {
@@ -170,7 +173,7 @@ private:
       shrink_problem_ = upkeep_.cleaning_problem();
     }
     // Before version 4 there are no checkpoints, and so none that keeps a file.
-    if (shrink_checkpoints_ < checkpoints_for_shrink && has_version_4()) {
+    if (shrink_checkpoints_ < checkpoints_to_drop_files && has_version_4()) {
       ++shrink_checkpoints_;
       ask_for_checkpoint();
     } else if (!folder_.is_sweeping()) {
@@ -195,7 +198,7 @@ private:
                   ? 0
                   : std::min(failures_ + 1, attempts_for_space);
     if (x.code == raft::errc::none)
-      drops_obsolete_ = false;
+      owed_checkpoints_ = std::max(owed_checkpoints_ - 1, 0);
     else
       shrink_problem_ = x.text.empty() ? std::string{to_string(x.code)}
                                        : x.text;
@@ -225,9 +228,10 @@ private:
   void check_cut_files(const damage_table& damage) {
     if (auto count = folder_.disk().cut_files(); count > cut_files_) {
       folder_.check_names();
-      // The next checkpoint would drop the entries that have these values.
+      // The next checkpoint would drop the entries that have these values. If the member is
+      // stopping, the call returns, and checkpoints stay postponed.
       if (scrub_for_cuts_ == 0 && !folder_.lacks_listed_files())
-        cfg_.start_again(
+        return cfg_.start_again(
           "a file of values was shortened, and the log still has these values");
       cut_files_ = count;
       folder_.note_handled(count);
@@ -359,7 +363,8 @@ private:
   /// The last scrub that `note_checks` has seen end, or that was ordered before a repair.
   uint64_t outdated_scrub_ = 0;
   uint64_t repaired_ = 0;
-  bool drops_obsolete_ = false;
+  /// How many checkpoints may still be needed to drop the files that a scrub has skipped.
+  int owed_checkpoints_ = 0;
   bool lacks_files_ = false;
   uint64_t cut_files_ = 0;
   /// Zero when the values of these files are known to be intact.

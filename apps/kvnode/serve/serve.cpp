@@ -318,19 +318,22 @@ int serve_clients(const process_parts& process, raft::node& node,
     delay_shutdown(opts, group, http, lines, process.delay);
   else
     lines.say({raft::log_level::info, {}, "shutting down"});
-  auto has_files
-    = await_removed_files(*member.content->folder(), [&](auto limit) {
-        process.timer.exit_after(limit + stop_limit);
-        process.manager.notify(
-          fmt::format("EXTEND_TIMEOUT_USEC={}",
-                      std::chrono::microseconds{limit + 15s}.count()));
-      });
+  auto& folder = *member.content->folder();
+  await_removed_files(folder, [&](auto limit) {
+    process.timer.exit_after(limit + stop_limit);
+    process.manager.notify(
+      fmt::format("EXTEND_TIMEOUT_USEC={}",
+                  std::chrono::microseconds{limit + 15s}.count()));
+  });
   auto limit = time_for_stop(std::chrono::steady_clock::now() - since);
   process.timer.exit_after(limit);
   stop(node, http, jobs, limit);
   http_cfg.audit->write_counts();
-  return has_files ? EXIT_SUCCESS
-                   : complain("the next start will miss a file of values");
+  // A checkpoint may have ended during the stop.
+  folder.check_names();
+  return folder.would_lose_values()
+           ? complain("the next start will miss a file of values")
+           : EXIT_SUCCESS;
 }
 
 /// Starts the node and the store, and waits until the log is read.

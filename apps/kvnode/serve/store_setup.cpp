@@ -141,18 +141,17 @@ void mark_as_migrated(const options& opts) {
                                     ignored);
 }
 
-bool await_removed_files(
+void await_removed_files(
   value_folder& folder,
   const std::function<void(std::chrono::seconds)>& on_wait) {
   using namespace std::chrono_literals;
   constexpr auto limit = 60s;
   folder.check_names();
-  if (folder.lacks_files())
+  if (folder.would_lose_values())
     on_wait(limit);
   for (auto end = std::chrono::steady_clock::now() + limit;
-       folder.lacks_files() && std::chrono::steady_clock::now() < end;)
+       folder.would_lose_values() && std::chrono::steady_clock::now() < end;)
     std::this_thread::sleep_for(10ms);
-  return !folder.lacks_files();
 }
 
 raft::node::machine_factory

@@ -33,8 +33,7 @@ store_factory(const options& opts, const std::shared_ptr<kv_content>& content,
 
 /// Delays the end of a member until it has written the values of removed files again.
 /// @param on_wait Is called with the longest time, if there are such files.
-/// @returns False if the next start will miss a file.
-bool await_removed_files(
+void await_removed_files(
   value_folder& folder,
   const std::function<void(std::chrono::seconds)>& on_wait);
 

@@ -55,10 +55,13 @@ bool checkpoint_view::read(raft::bytes& to, size_t wanted) {
 }
 
 void checkpoint_view::list_files(raft::bytes& to) {
-  if (values_->folder().has_new_cuts())
+  files_ = values_->list_files(end_);
+  if (!files_) {
+    values_->look_after_files();
     throw raft::in_machine::snapshot_postponed{
-      "a file of values was shortened"};
-  auto& files = files_.emplace(values_->list_files(end_));
+      "a file of values was removed or shortened"};
+  }
+  auto& files = *files_;
   listed_.clear();
   for (auto& x : files)
     listed_.insert(x.number);

@@ -19,7 +19,7 @@ public:
                   value_folder::number_set& listed);
 
   /// Does not end before all values are durable.
-  /// @throws raft::in_machine::snapshot_postponed if the disk is full.
+  /// @throws raft::in_machine::snapshot_postponed if the disk is full, or a new file is lost.
   bool read(raft::bytes& to, size_t wanted) override;
 
 private:

@@ -120,8 +120,9 @@ public:
 
   bool read(uint64_t offset, std::span<std::byte> to,
             source from) const override {
-    if (from == source::disk && read_directly(offset, to))
-      return true;
+    if (from == source::disk)
+      if (auto has_all = read_directly(offset, to))
+        return *has_all;
     while (!to.empty()) {
       iovec part{to.data(), to.size()};
       auto n = preadv2(file_.fd, &part, 1, static_cast<off_t>(offset),
@@ -221,9 +222,10 @@ private:
     }
   }
 
-  /// A page with a bad sector gives zeros, so that the page cache cannot hide it.
-  /// @returns False if the file system cannot do that.
-  bool read_directly(uint64_t offset, std::span<std::byte> to) const {
+  /// Bypasses the page cache, which could hide a bad sector.
+  /// @returns As `read`; none if the file system cannot do that.
+  std::optional<bool> read_directly(uint64_t offset,
+                                    std::span<std::byte> to) const {
     constexpr uint64_t page = 4096;
     open_descriptor direct{
       ::open(fmt::format("/proc/self/fd/{}", file_.fd).c_str(),
@@ -233,17 +235,13 @@ private:
     std::unique_ptr<std::byte, decltype(&std::free)> buffer{
       static_cast<std::byte*>(std::aligned_alloc(page, size)), &std::free};
     if (direct.fd < 0 || !buffer)
+      return std::nullopt;
+    auto n = pread(direct.fd, buffer.get(), size,
+                   static_cast<off_t>(offset - skipped));
+    if (n < 0 && errno != EIO)
+      return std::nullopt;
+    if (std::cmp_less(n, skipped + to.size()))
       return false;
-    std::fill_n(buffer.get(), size, std::byte{0});
-    auto fails = [&](uint64_t at, uint64_t length) {
-      return pread(direct.fd, buffer.get() + at, length,
-                   static_cast<off_t>(offset - skipped + at))
-             < 0;
-    };
-    if (fails(0, size))
-      for (uint64_t at = 0; at < size; at += page)
-        if (fails(at, page) && errno != EIO)
-          return false;
     std::copy_n(buffer.get() + skipped, to.size(), to.data());
     return true;
   }

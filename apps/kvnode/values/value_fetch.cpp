@@ -71,8 +71,9 @@ value_fetch::find(const file_place& wanted) const {
   if (found == places_.end()
       || order_of_place(*found) != order_of_place(wanted))
     return std::nullopt;
+  auto i = static_cast<size_t>(found - places_.begin());
   return raft::bytes_view{content_}.subspan(
-    starts_[static_cast<size_t>(found - places_.begin())], found->size);
+    starts_[i], unreadable_.contains(i) ? 0 : found->size);
 }
 
 void value_fetch::read_all() {
@@ -101,7 +102,8 @@ void value_fetch::read_all() {
   for (size_t i = 1; i < firsts.size(); ++i)
     if (!read(firsts[i - 1], firsts[i]))
       for (auto j = firsts[i - 1]; j < firsts[i]; ++j)
-        read(j, j + 1);
+        if (!read(j, j + 1))
+          unreadable_.insert(j);
   if (kind_ != fetch_kind::from_disk) {
     std::lock_guard guard{table_->mutex_};
     std::erase_if(table_->finished_, [](auto& x) { return x.expired(); });

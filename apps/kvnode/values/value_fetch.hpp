@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace kvnode {
@@ -59,7 +60,7 @@ enum class fetch_kind : uint8_t {
   from_disk,
 };
 
-/// One read of several values. Bytes that cannot be read are zero, and so fail their checksum.
+/// One read of several values. A value that cannot be read is empty, and so fails its check.
 class value_fetch : public std::enable_shared_from_this<value_fetch> {
 public:
   /// @param earlier Other fetches that the same request needs. This one keeps them, so each
@@ -90,6 +91,8 @@ private:
   fetch_kind kind_;
   std::vector<value_fetch_ptr> earlier_;
   raft::bytes content_;
+  /// Positions in `places_`. Zeros could not stand for these: they may be the true content.
+  std::set<size_t> unreadable_;
   bool has_begun_ = false;
   std::atomic<bool> is_finished_ = false;
 };

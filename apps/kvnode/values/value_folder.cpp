@@ -36,9 +36,18 @@ value_file_ptr value_folder::create() {
   return files_[number] = result;
 }
 
-void value_folder::keep_also(const number_set& numbers) {
+bool value_folder::keep_also(const std::vector<value_file_ptr>& files) {
+  // This also counts the cuts that nobody has seen yet.
+  auto has_new_loss = std::ranges::any_of(files, [this](auto& x) {
+    return !keeps(x->number) && x->is_lost();
+  });
+  // If a start would fail anyway, a checkpoint may free the space for new copies.
+  if ((has_new_loss && !lacks_files_) || disk_->cut_files() > handled_cuts_)
+    return false;
   std::lock_guard guard{mutex_};
-  kept_.insert(numbers.begin(), numbers.end());
+  for (auto& x : files)
+    kept_.insert(x->number);
+  return true;
 }
 
 void value_folder::keep_only(const number_set& numbers) {

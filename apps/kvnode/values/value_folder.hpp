@@ -12,6 +12,7 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 namespace kvnode {
 
@@ -67,7 +68,9 @@ public:
   value_file_ptr create();
 
   /// Keeps the files of a checkpoint that is about to be stored, and may or may not be.
-  void keep_also(const number_set& numbers);
+  /// @returns False if it must wait, since it would replace the last copies of lost values: the
+  ///          entries in the log, or the files that the cleaner has copied.
+  bool keep_also(const std::vector<value_file_ptr>& files);
 
   /// This checkpoint is durable, and has replaced all others.
   void keep_only(const number_set& numbers);
@@ -148,12 +151,13 @@ public:
     return lacks_files_ || disk_->cut_files() > checked_cuts_;
   }
 
-  /// Whether a file was shortened, and nobody has decided yet where its values come from. A
-  /// checkpoint must wait, since it would drop them from the log.
-  bool has_new_cuts() const {
-    return disk_->cut_files() > handled_cuts_;
+  /// As `lacks_files`, but without the shortened files that a start would write anew.
+  bool would_lose_values() const {
+    return lacks_files_ || handled_cuts_ > checked_cuts_;
   }
 
+  /// Checkpoints need not wait for so many `value_disk::cut_files`: a start would not bring their
+  /// values back.
   void note_handled(uint64_t cuts) {
     handled_cuts_ = cuts;
   }

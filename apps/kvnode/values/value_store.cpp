@@ -208,19 +208,21 @@ uint64_t value_store::begin_flush() {
   return end_;
 }
 
-std::vector<listed_file> value_store::list_files(uint64_t end) {
+std::optional<std::vector<listed_file>> value_store::list_files(uint64_t end) {
   CAF_RAFT_ASSERT(has_flushed(end));
   std::vector<listed_file> result;
-  value_folder::number_set numbers;
-  std::lock_guard guard{mutex_};
+  // These keep the files, which the cleaner may be about to drop.
+  std::vector<value_file_ptr> files;
+  std::unique_lock guard{mutex_};
   // A later file may not be durable, and a start would not open it.
   for (auto& [position, x] : segments_)
     if (position < end) {
       result.push_back({x.file->number, x.extents});
-      numbers.insert(x.file->number);
+      files.push_back(x.file);
     }
-  // Under the lock, since the cleaner may be about to drop one of them.
-  folder_->keep_also(numbers);
+  guard.unlock();
+  if (!folder_->keep_also(files))
+    return std::nullopt;
   return result;
 }
 

@@ -81,8 +81,9 @@ public:
 
   /// Returns the files with all values before this position that are not released. The folder
   /// keeps them.
+  /// @returns None if a checkpoint with these files would lose values that a start still finds.
   /// @pre `has_flushed(end)`
-  std::vector<listed_file> list_files(uint64_t end);
+  std::optional<std::vector<listed_file>> list_files(uint64_t end);
 
   /// Begins with the values of a checkpoint.
   /// @param living The values that it has, in any order.

@@ -604,6 +604,40 @@ TEST_CASE("a removed file is missed until no start needs it") {
   }
 }
 
+TEST_CASE("no checkpoint replaces the last copy of what a removed file had") {
+  memory_values files;
+  member_process x{files};
+  x.fill();
+  x.take_checkpoint();
+  auto listed = files.named.rbegin()->first;
+  SUBCASE("the log has that copy") {
+    x.fill();
+  }
+  SUBCASE("the source of the cleaner has it") {
+    for (auto i = 0; i < 60; i += 4)
+      x.kv.put(std::to_string(i));
+    x.forget_history();
+    x.kv.shared->upkeep().shrinks.give();
+    x.keep_up(3);
+  }
+  REQUIRE(files.named.rbegin()->first > listed);
+  files.named.erase(files.named.rbegin()->first);
+  CHECK_THROWS_AS(x.take_checkpoint(), raft::in_machine::snapshot_postponed);
+  x.tasks->run_all();
+  auto checkpoint = x.take_checkpoint();
+  CHECK(member_process{files, checkpoint}.kv.dump() == x.kv.dump());
+}
+
+TEST_CASE("a scrub misses no value that cannot be read, even one of zeros") {
+  memory_values files;
+  member_process x{files};
+  x.kv.put("a", std::string(300, '\0'));
+  x.take_checkpoint();
+  files.named.begin()->second->bytes.pop_back();
+  x.scrub();
+  CHECK(x.damage().size() == 1);
+}
+
 TEST_CASE("a store leaves the space that its next checkpoint needs") {
   memory_values files;
   files.capacity = 70'000;

@@ -47,9 +47,10 @@ TEST_CASE("a file gives the same bytes from the cache and from the disk") {
   auto disk = member_disk(home.path);
   auto file = disk->create(7);
   file->write(4090, raft::as_bytes("across two pages"));
-  for (auto source : {value_file::source::any, value_file::source::disk})
+  for (auto source : {value_file::source::any, value_file::source::disk}) {
     CHECK(text_at(*file, 4097, 9, source) == "two pages");
-  CHECK(text_at(*file, 4097, 10) == "fails");
+    CHECK(text_at(*file, 4097, 10, source) == "fails");
+  }
   std::ofstream{values_folder_in(home.path) + "/07.values"}.close();
   CHECK(disk->list() == std::vector<uint64_t>{7});
   CHECK_THROWS_AS(disk->create(7), std::system_error);
