@@ -1363,11 +1363,28 @@ TEST_CASE("a restore or recovery fails if its new member does not work") {
       CHECK(why.code == errc::machine_failed);
       CHECK(why.text.find(", but it does not work") != why.text.npos);
       CHECK(why.text.find(std::exchange(cause, "")) != why.text.npos);
+      INFO("a repetition keeps the group, and does not call it good");
+      auto again = it.all.restore(server_id{4}, path).value();
+      CHECK(again.left_out.at(0).problem.starts_with("it exists, but it does"));
       INFO("the advice works");
       it.call(4, in_catalog::mend_group{"a"}).value();
       it.sim.run_for(10s);
       CHECK(*it.use(4, "a", total{}) == 1);
     }
+}
+
+TEST_CASE_FIXTURE(with_group, "any node can tell that a group has loaded") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  lead_catalog_at_node_5();
+  all.save(server_id{1}, path).value();
+  CHECK(all.restore(server_id{4}, path).value().left_out.empty());
+  move_to({1});
+  crash({1});
+  CHECK(all.restore(server_id{4}, path)
+          .value()
+          .left_out.at(0)
+          .problem.starts_with("it exists, but it is not known"));
 }
 
 TEST_CASE("what a factory has made for an interrupted restore is dropped") {

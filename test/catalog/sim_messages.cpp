@@ -314,6 +314,14 @@ in_actor::task<> resume(caf::scheduled_actor*, in_catalog::node_handle catalog,
   report = *answer;
 }
 
+in_actor::task<> begin_to_replace(caf::scheduled_actor*,
+                                  in_catalog::node_handle catalog) {
+  in_catalog::begin_restore step;
+  step.replaced = step.names = {"a", "b", "c"};
+  auto ok = co_await in_actor::request(catalog, step);
+  CHECK(ok);
+}
+
 constexpr size_t largest_command = 64 << 10;
 
 constexpr server_id node_1{1};
@@ -653,6 +661,22 @@ TEST_CASE_FIXTURE(offices, "the restore of one group names what is in doubt") {
   deliver({"b", "c"});
   CHECK(of("b").got["a"] == numbers{1, 2, 6});
   CHECK(of("c").got["b"] == numbers{1, 2, 3, 2});
+}
+
+TEST_CASE_FIXTURE(offices,
+                  "a restore that keeps groups ends no other's pause") {
+  deliver({"a", "b"});
+  all.save(node_1, backup).value();
+  all.spawn<office_v1>(node_1, [](caf::scheduled_actor* self, auto catalog) {
+    return begin_to_replace(self,
+                            caf::actor_cast<in_catalog::node_handle>(catalog));
+  });
+  sim.run_for(1s);
+  CHECK(contains(all.restore(node_1 + 1, backup)->in_doubt, "Another restore"));
+  CHECK(all.ask(node_1, in_catalog::get_overview{})->problems.size() == 3);
+  CHECK(all.restore(node_1, backup, {.replace = true})->in_doubt == "");
+  deliver({"a", "b"});
+  CHECK(of("b").got["a"] == numbers{1, 2});
 }
 
 TEST_CASE_FIXTURE(offices, "a restore names the first messages of a sender") {

@@ -127,8 +127,14 @@ public:
     return result;
   }
 
-  /// The result of the first step that has failed.
-  std::optional<outcome> code;
+  /// Returns the exit code for the failure of a restore with these steps.
+  outcome outcome_of(const caf::raft::failure& why) const {
+    if (why.code == caf::raft::errc::machine_failed)
+      return outcome::refused;
+    if (why.code == caf::raft::errc::outcome_unknown)
+      return outcome::unknown;
+    return code_.value_or(outcome::invalid);
+  }
 
 private:
   call_result send(const std::string& route, std::string_view body) const {
@@ -151,18 +157,15 @@ private:
                   "restored groups work. Check them with kvctl catalog");
       return true;
     }
-    if (sent.end.code != outcome::done) {
-      auto has_failed = is_machine_failure(sent.answer);
-      code = has_failed ? outcome::refused : outcome::unknown;
-      return failure{has_failed ? errc::machine_failed : errc::outcome_unknown,
+    if (sent.end.code != outcome::done)
+      return failure{is_machine_failure(sent.answer) ? errc::machine_failed
+                                                     : errc::outcome_unknown,
                      reason_of(sent.answer)};
-    }
     auto is_loaded = json::parse(sent.answer.body).at("loaded").get<bool>();
     if (is_loaded
         || env_.now() - sent_at_
              < (opts_.is_timeout_given ? opts_.timeout : usual_limit_for_load))
       return is_loaded;
-    code = outcome::unknown;
     return failure{errc::outcome_unknown,
                    "its member has not loaded the state within --timeout"};
   }
@@ -174,7 +177,7 @@ private:
     if (sent.answer.status == 404 && !route.starts_with("restore"))
       return json::object();
     if (sent.end.code != outcome::done) {
-      code = code.value_or(sent.end.code);
+      code_ = code_.value_or(sent.end.code);
       return caf::raft::failure{caf::raft::errc::rejected, sent.end.problem};
     }
     // All parts of a group must reach one node.
@@ -184,7 +187,9 @@ private:
 
   options opts_;
   const environment& env_;
-  /// When the node has taken the last record.
+  /// The result of the first `post` that has failed.
+  std::optional<outcome> code_;
+  /// When the node has answered the last record.
   std::chrono::steady_clock::time_point sent_at_;
   bool has_warned_ = false;
 };
@@ -196,7 +201,7 @@ command_result restore_groups(const std::string& path,
   auto result = in_backup::restore_groups(path, wanted,
                                           node.target(wanted.replace));
   if (!result)
-    return {node.code.value_or(outcome::invalid), result.error().text};
+    return {node.outcome_of(result.error()), result.error().text};
   std::istringstream doubts{result->in_doubt};
   for (std::string line; std::getline(doubts, line);)
     env.warn(line);

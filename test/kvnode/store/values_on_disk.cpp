@@ -632,10 +632,11 @@ TEST_CASE("a scrub misses no value that cannot be read, even one of zeros") {
   memory_values files;
   member_process x{files};
   x.kv.put("a", std::string(300, '\0'));
-  x.take_checkpoint();
+  auto checkpoint = x.take_checkpoint();
   files.named.begin()->second->bytes.pop_back();
   x.scrub();
-  CHECK(x.damage().size() == 1);
+  INFO("it is repaired from the memory");
+  CHECK(member_process{files, checkpoint}.kv.dump() == x.kv.dump());
 }
 
 TEST_CASE("a store leaves the space that its next checkpoint needs") {

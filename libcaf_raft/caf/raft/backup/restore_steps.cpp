@@ -50,12 +50,17 @@ result_of<restore_report> send_each(backup_reader& from, contents groups,
       return failure{is_taken.error().code,
                      fmt::format("group '{}': {}{}", x.name,
                                  is_taken.error().text, progress_of(result))};
-    if (auto ok = *is_taken ? await_load(x.name, to) : done{}; !ok)
+    // Also for a kept group, which an interrupted restore may have left.
+    auto ok = await_load(x.name, to);
+    if (!ok && *is_taken)
       return failure{ok.error().code,
                      fmt::format("group '{}' is restored, but {}. The restore "
                                  "has stopped here, so repeat it afterwards{}",
                                  x.name, ok.error().text, progress_of(result))};
     (*is_taken ? result.restored : result.kept).push_back(x.name);
+    if (!ok)
+      result.left_out.emplace_back(x).problem = "it exists, but "
+                                                + ok.error().text;
   }
   return result;
 }

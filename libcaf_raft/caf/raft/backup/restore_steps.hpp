@@ -20,7 +20,8 @@ struct restore_report {
   std::vector<std::string> restored;
   /// Those that exist, and have stayed as they are.
   std::vector<std::string> kept;
-  /// The groups that the backup lacks, or that are not of a catalog.
+  /// The groups that the backup lacks, that are not of a catalog, or that are kept although
+  /// they do not work.
   std::vector<saved_group> left_out;
   /// For the operator: a line for each range of messages between groups that the restore has
   /// undone at only one end. Empty if there is none.
@@ -43,8 +44,8 @@ struct restore_target {
   record_sender send;
   /// Returns `restore_report::in_doubt`.
   std::function<result_of<std::string>(const in_catalog::end_restore&)> end;
-  /// Returns whether the node's member of a restored group has loaded its state, after waiting
-  /// for about a second at most. Fails with `machine_failed` if the member cannot work.
+  /// Returns whether any member of a group has loaded its state, after waiting for a few seconds
+  /// at most. Fails with `machine_failed` if no member can work.
   std::function<result_of<bool>(const std::string& name)> has_loaded{};
 };
 

@@ -256,7 +256,9 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   if (is_loaded)
     co_return report;
   auto why = in_backup::failed_load(is_loaded.error());
-  why.text = fmt::format("the group is recovered, but {}.\n{}", why.text,
+  // The text of a failure is one line.
+  std::ranges::replace(report, '\n', ' ');
+  why.text = fmt::format("the group is recovered, but {}. {}", why.text,
                          report);
   co_return why;
 }

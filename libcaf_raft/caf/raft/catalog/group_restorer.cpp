@@ -3,11 +3,10 @@
 #include "caf/raft/catalog/former_group.hpp"
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/core/ledger/ledger.hpp"
-#include "caf/raft/core/quorum.hpp"
+#include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
 #include "caf/raft/offline/found_cluster.hpp"
-#include "caf/raft/server/snapshot_export.hpp"
 
 #include <fmt/format.h>
 
@@ -15,9 +14,40 @@ namespace caf::raft::in_catalog {
 
 namespace {
 
-/// The pause between two looks at a member that loads doubles up to this. Then the client has
-/// to ask again, so that a slow loader holds up neither an admin server nor its end.
-constexpr timespan longest_pause_during_load = std::chrono::milliseconds(512);
+/// Returns whether a member has applied anything. A poll of a feed waits a second for that,
+/// and reaches the members of other nodes, too.
+task<bool> has_applied(scheduled_actor* self, group_actor group) {
+  constexpr index_t first{1};
+  awaited_reply<outcome> reply{self};
+  post(self, group,
+       submit{.kind = request_kind::feed,
+              .payload = to_fields(feed_request{first}),
+              .time_left = std::chrono::seconds(2),
+              .reply_to = reply.address()});
+  auto result = co_await reply.get();
+  feed_answer answer;
+  if (result && result->code == errc::none
+      && from_fields(result->answer, answer))
+    co_return answer.next > first;
+  co_await in_actor::sleep_for(self, std::chrono::milliseconds(100));
+  co_return false;
+}
+
+/// Says why no member of a group has a state machine that runs, or is about to.
+/// @returns `machine_failed` if a state machine is the cause, and else `outcome_unknown`.
+result_of<done> check_machines(const table& state, const record& group) {
+  auto health = judge_group(state, group);
+  auto code = errc::outcome_unknown;
+  for (auto& x : group.members.members) {
+    auto machine = state.details_of(group.name, x.id).machine;
+    if (health.may_have_state()
+        || (may_be_slow(machine) && !health.is(x.id, member_state::down)))
+      return done{};
+    if (!machine.problem.empty())
+      code = errc::machine_failed;
+  }
+  return failure{code, describe_group(state, group, health)};
+}
 
 } // namespace
 
@@ -291,25 +321,20 @@ task<result_of<bool>> group_restorer::has_loaded(std::string name) {
   if (!ok)
     co_return ok.error();
   auto& state = catalog_.state;
-  for (timespan pause = std::chrono::milliseconds(1);
-       pause <= longest_pause_during_load; pause *= 2) {
-    auto x = state.at(name);
-    if (core::find_member(x.members, catalog_.me()) == nullptr)
-      co_return failure{errc::outcome_unknown,
-                        "this node has no member of the group"};
-    auto machine = state.details_of(name, catalog_.me()).machine;
-    if (!machine.problem.empty() && !may_be_slow(machine))
-      co_return failure{errc::machine_failed, machine.problem};
-    if (members_.find(x.id) != nullptr) {
-      group_actor member = members_.find(x.id)->member;
-      auto own = co_await fetch_status(self, member);
-      // Its log begins after the saved state.
-      if (own && own->applied_index && own->machine_version.problem.empty())
-        co_return true;
-    }
-    co_await in_actor::sleep_for(self, pause);
-  }
-  co_return false;
+  co_await members_.await_start(state.at(name).id,
+                                local_members::until::reported);
+  auto x = state.at(name);
+  if (!x.id)
+    co_return failure{errc::outcome_unknown, "somebody has removed it"};
+  ok = check_machines(state, x);
+  if (!ok && ok.error().code == errc::machine_failed)
+    co_return ok.error();
+  group_actor client = members_.handles_of(x).client;
+  auto is_loaded = co_await has_applied(self, client);
+  // An answer counts for more than the catalog's view that its node is down.
+  if (!ok && !is_loaded)
+    co_return ok.error();
+  co_return is_loaded;
 }
 
 /// A former group that does not answer is no reason to refuse, since a restore is also the way

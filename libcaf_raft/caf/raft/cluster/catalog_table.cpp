@@ -28,10 +28,11 @@ verdict table::apply(index_t index, const add_restored& x) {
   auto before = at(x.name);
   if (has_senders && before.id != x.id && !has_begun_restore(x.name)) {
     last = index;
-    return {{},
-            errc::rejected,
-            "groups exchange messages, and were not paused for this restore. "
-            "Repeat it, with kvctl 0.4.0 or later"};
+    return {
+      {},
+      errc::rejected,
+      "groups exchange messages, and were not paused for this restore, or "
+      "somebody has resumed them. Repeat it, with kvctl 0.4.0 or later"};
   }
   auto result = table_v2::apply(index, x);
   if (!before.id || at(x.name).id == before.id)
