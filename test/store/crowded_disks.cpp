@@ -275,6 +275,30 @@ TEST_CASE_FIXTURE(
   CHECK(upkeep().scrubs.done == scrubs);
 }
 
+TEST_CASE_FIXTURE(littered_cluster,
+                  "no checkpoint waits for a copy that cannot be made") {
+  auto& files = cluster.values_of(id).files;
+  for (auto i = 0; i < 24; ++i)
+    put("new " + std::to_string(i));
+  cluster.process(id)->content->state()->values->begin_flush();
+  sim.run_for(1s);
+  auto is_blocked = true;
+  SUBCASE("the cleaner copies the removed file") {
+    is_blocked = false;
+  }
+  SUBCASE("the cleaner fails") {
+    files.is_over_quota = true;
+  }
+  SUBCASE("the disk is short") {
+    files.capacity = 0;
+  }
+  REQUIRE_FALSE(folder().keeps(files.named.rbegin()->first));
+  files.named.erase(files.named.rbegin()->first);
+  sim.snapshot(id, only_group, 60s, [](auto&) {});
+  sim.run_for(5s);
+  CHECK((seen["restart wanted"] > 0) == is_blocked);
+}
+
 TEST_CASE("a member goes on when a part of its full disk is freed") {
   seed_range seeds{"space", 6};
   tally seen;

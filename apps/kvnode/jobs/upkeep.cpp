@@ -60,6 +60,7 @@ public:
   void on(job_alarm) {
     auto state = cfg_.content->shared_state();
     check_cut_files(state->damage);
+    check_removed_files(*state->values);
     free_space(state->damage);
     report_trouble(*state->values);
     report_removed_files();
@@ -242,6 +243,17 @@ private:
       folder_.note_checked(cut_files_);
       scrub_for_cuts_ = 0;
     }
+  }
+
+  /// The cleaner may need the space that the postponed checkpoint would free.
+  void check_removed_files(const value_store& values) {
+    if (!folder_.awaits_copy()
+        || (!folder_.lacks_space() && values.trouble().cleaning.empty()))
+      return;
+    folder_.check_names();
+    if (!folder_.would_lose_values())
+      cfg_.start_again("a new file of values was removed, and cannot be copied "
+                       "at present. A start writes it again");
   }
 
   void report_removed_files() {

@@ -91,6 +91,12 @@ std::vector<uint64_t> list_values(const std::string& data_dir) {
   return result;
 }
 
+/// A bad sector, or damage that the file system has found.
+bool means_damage(int code) {
+  return code == EIO || code == ENODATA || code == EBADMSG || code == EUCLEAN
+         || code == EILSEQ;
+}
+
 using cut_counter = std::shared_ptr<std::atomic<uint64_t>>;
 
 class real_file : public value_file {
@@ -238,7 +244,7 @@ private:
       return std::nullopt;
     auto n = pread(direct.fd, buffer.get(), size,
                    static_cast<off_t>(offset - skipped));
-    if (n < 0 && errno != EIO)
+    if (n < 0 && !means_damage(errno))
       return std::nullopt;
     if (std::cmp_less(n, skipped + to.size()))
       return false;
@@ -269,8 +275,7 @@ public:
 
 private:
   void on_read_error(int code) const override {
-    // A bad sector, or damage that the file system has found.
-    if (code != EIO && code != EBADMSG && code != EUCLEAN && code != EILSEQ)
+    if (!means_damage(code))
       throw std::system_error{code, std::generic_category(),
                               "cannot read " + name()};
   }

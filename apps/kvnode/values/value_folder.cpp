@@ -38,16 +38,23 @@ value_file_ptr value_folder::create() {
 
 bool value_folder::keep_also(const std::vector<value_file_ptr>& files) {
   // This also counts the cuts that nobody has seen yet.
-  auto has_new_loss = std::ranges::any_of(files, [this](auto& x) {
+  auto lost = std::ranges::find_if(files, [this](auto& x) {
     return !keeps(x->number) && x->is_lost();
   });
-  // If a start would fail anyway, a checkpoint may free the space for new copies.
-  if ((has_new_loss && !lacks_files_) || disk_->cut_files() > handled_cuts_)
-    return false;
   std::lock_guard guard{mutex_};
+  // If a start would fail anyway, a checkpoint may free the space for new copies.
+  awaited_ = lost != files.end() && !lacks_files_ ? (*lost)->number : 0;
+  if (awaited_ != 0 || disk_->cut_files() > handled_cuts_)
+    return false;
   for (auto& x : files)
     kept_.insert(x->number);
   return true;
+}
+
+bool value_folder::awaits_copy() {
+  std::lock_guard guard{mutex_};
+  auto found = files_.find(awaited_);
+  return found != files_.end() && found->second.use_count() > 1;
 }
 
 void value_folder::keep_only(const number_set& numbers) {

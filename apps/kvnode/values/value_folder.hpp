@@ -156,6 +156,9 @@ public:
     return lacks_files_ || handled_cuts_ > checked_cuts_;
   }
 
+  /// Whether a checkpoint was postponed for a lost file that the cleaner has not replaced yet.
+  bool awaits_copy();
+
   /// Checkpoints need not wait for so many `value_disk::cut_files`: a start would not bring their
   /// values back.
   void note_handled(uint64_t cuts) {
@@ -186,6 +189,8 @@ private:
   std::map<uint64_t, value_file_ptr> files_;
   uint64_t last_number_ = 0;
   number_set kept_;
+  /// The lost file for which a checkpoint was postponed last.
+  uint64_t awaited_ = 0;
   /// Until then, it is unknown which files the stored checkpoint lists.
   bool knows_checkpoint_ = false;
   std::atomic<uint64_t> sweeps_ = 0;
