@@ -1373,14 +1373,32 @@ TEST_CASE("a restore or recovery fails if its new member does not work") {
     }
 }
 
-TEST_CASE_FIXTURE(with_group, "any node can tell that a group has loaded") {
+TEST_CASE_FIXTURE(with_group,
+                  "a restore waits for no group that cannot answer") {
   scratch_directory home;
   auto path = home.path + "/backup";
   lead_catalog_at_node_5();
   all.save(server_id{1}, path).value();
   CHECK(all.restore(server_id{4}, path).value().left_out.empty());
-  move_to({1});
-  crash({1});
+  SUBCASE("its only node is down") {
+    move_to({1});
+    crash({1});
+  }
+  SUBCASE("it has no majority") {
+    crash({1, 2});
+  }
+  SUBCASE("its nodes are out of reach") {
+    separate(4, {1, 2, 3});
+  }
+  SUBCASE("only a learner is left") {
+    move_to({1});
+    sim.slow_disk(server_id{2}, 500ms);
+    call(5, move_group{"a", ids({1, 2})}).value();
+    REQUIRE(sim.run_until(
+      [&] { return sim.disk(server_id{2}).groups().contains(id); }, 10s));
+    crash({1});
+  }
+  sim.run_for(5s);
   CHECK(all.restore(server_id{4}, path)
           .value()
           .left_out.at(0)

@@ -672,7 +672,9 @@ TEST_CASE_FIXTURE(offices,
                             caf::actor_cast<in_catalog::node_handle>(catalog));
   });
   sim.run_for(1s);
-  CHECK(contains(all.restore(node_1 + 1, backup)->in_doubt, "Another restore"));
+  for (const auto* only : {"", "c"})
+    CHECK(contains(all.restore(node_1 + 1, backup, {only})->in_doubt,
+                   "Another restore has yet to replace group \"a\""));
   CHECK(all.ask(node_1, in_catalog::get_overview{})->problems.size() == 3);
   CHECK(all.restore(node_1, backup, {.replace = true})->in_doubt == "");
   deliver({"a", "b"});

@@ -39,6 +39,8 @@ struct end_restore {
   /// Set by the node: the groups whose messages it has checked. One that has been replaced
   /// since then goes on waiting.
   std::map<std::string, group_id> checked{};
+  /// The restore has replaced no group, so it must not end one that is replacing some.
+  bool keeps_groups = false;
 };
 
 } // namespace caf::raft::in_catalog

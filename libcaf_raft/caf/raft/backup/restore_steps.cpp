@@ -123,8 +123,10 @@ result_of<restore_report> restore_groups(const std::string& path,
   // The groups have to be compared at once. Without names, the step ends all restores.
   if (all.names.size() > in_catalog::max_names_in_step)
     all.names.clear();
-  auto doubts
-    = to.end({.names = all.names, .has_failed = !result, .only = cfg.only});
+  auto doubts = to.end({.names = all.names,
+                        .has_failed = !result,
+                        .only = cfg.only,
+                        .keeps_groups = !cfg.replace});
   if (result && !doubts)
     return failure{doubts.error().code,
                    doubts.error().text

@@ -3,6 +3,7 @@
 #include "caf/raft/catalog/former_group.hpp"
 #include "caf/raft/cluster/group_health.hpp"
 #include "caf/raft/core/ledger/ledger.hpp"
+#include "caf/raft/core/quorum.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/detail/type_tree.hpp"
 #include "caf/raft/handle/awaited_reply.hpp"
@@ -14,15 +15,18 @@ namespace caf::raft::in_catalog {
 
 namespace {
 
+constexpr int attempts_without_answer = 3;
+
 /// Returns whether a member has applied anything. A poll of a feed waits a second for that,
 /// and reaches the members of other nodes, too.
-task<bool> has_applied(scheduled_actor* self, group_actor group) {
+task<result_of<bool>> has_applied(scheduled_actor* self, group_actor group,
+                                  timespan election_timeout) {
   constexpr index_t first{1};
   awaited_reply<outcome> reply{self};
   post(self, group,
        submit{.kind = request_kind::feed,
               .payload = to_fields(feed_request{first}),
-              .time_left = std::chrono::seconds(2),
+              .time_left = 2 * election_timeout + std::chrono::seconds(1),
               .reply_to = reply.address()});
   auto result = co_await reply.get();
   feed_answer answer;
@@ -30,26 +34,31 @@ task<bool> has_applied(scheduled_actor* self, group_actor group) {
       && from_fields(result->answer, answer))
     co_return answer.next > first;
   co_await in_actor::sleep_for(self, std::chrono::milliseconds(100));
-  co_return false;
-}
-
-/// Says why no member of a group has a state machine that runs, or is about to.
-/// @returns `machine_failed` if a state machine is the cause, and else `outcome_unknown`.
-result_of<done> check_machines(const table& state, const record& group) {
-  auto health = judge_group(state, group);
-  auto code = errc::outcome_unknown;
-  for (auto& x : group.members.members) {
-    auto machine = state.details_of(group.name, x.id).machine;
-    if (health.may_have_state()
-        || (may_be_slow(machine) && !health.is(x.id, member_state::down)))
-      return done{};
-    if (!machine.problem.empty())
-      code = errc::machine_failed;
-  }
-  return failure{code, describe_group(state, group, health)};
+  co_return failure{errc::outcome_unknown, "no member answers"};
 }
 
 } // namespace
+
+/// What the catalog knows of the voters of a group. Learners get their state from these.
+struct voter_machines {
+  voter_machines(const table& state, const record& group) {
+    for (auto [id, x] : judge_group(state, group).members) {
+      if (!core::is_voter(group.members, id))
+        continue;
+      auto machine = state.details_of(group.name, id).machine;
+      auto is_there = x > member_state::lost_directory;
+      is_any_slow = is_any_slow || (is_there && may_be_slow(machine));
+      if (machine.problem.empty() || may_be_slow(machine))
+        may_any_work = may_any_work || is_there;
+      else
+        has_any_failed = true;
+    }
+  }
+
+  bool is_any_slow = false;
+  bool may_any_work = false;
+  bool has_any_failed = false;
+};
 
 /// Loads a state into a spare state machine, so that no group is replaced by a state that the
 /// program cannot load. Its functions call the application.
@@ -323,18 +332,25 @@ task<result_of<bool>> group_restorer::has_loaded(std::string name) {
   auto& state = catalog_.state;
   co_await members_.await_start(state.at(name).id,
                                 local_members::until::reported);
-  auto x = state.at(name);
-  if (!x.id)
-    co_return failure{errc::outcome_unknown, "somebody has removed it"};
-  ok = check_machines(state, x);
-  if (!ok && ok.error().code == errc::machine_failed)
-    co_return ok.error();
-  group_actor client = members_.handles_of(x).client;
-  auto is_loaded = co_await has_applied(self, client);
-  // An answer counts for more than the catalog's view that its node is down.
-  if (!ok && !is_loaded)
-    co_return ok.error();
-  co_return is_loaded;
+  for (auto attempt = 1;; ++attempt) {
+    auto x = state.at(name);
+    if (!x.id)
+      co_return failure{errc::outcome_unknown, "somebody has removed it"};
+    auto health = judge_group(state, x);
+    auto text = describe_group(state, x, health);
+    voter_machines voters{state, x};
+    if (voters.has_any_failed && !voters.may_any_work)
+      co_return failure{errc::machine_failed, text};
+    group_actor client = members_.handles_of(x).client;
+    auto is_loaded = co_await has_applied(
+      self, client, catalog_.node.cfg.groups.election_timeout);
+    // The client waits only for a member that is known to be at work.
+    if (is_loaded ? *is_loaded || voters.may_any_work : voters.is_any_slow)
+      co_return is_loaded&&* is_loaded;
+    if (!health.can_commit || attempt == attempts_without_answer)
+      co_return failure{errc::outcome_unknown,
+                        "no member says that it has loaded the state; " + text};
+  }
 }
 
 /// A former group that does not answer is no reason to refuse, since a restore is also the way

@@ -142,15 +142,14 @@ task<result_of<std::string>> message_routing::end(end_restore request) {
     if (!request.names.empty() && !request.names.contains(name))
       continue;
     auto id = state.at(name).id;
-    if (id && !request.only.empty() && name != request.only)
-      continue;
-    // This restore has kept a group that another one is to replace. A resume names no groups.
-    if (id && id == x.former && !request.names.empty() && !request.has_failed)
+    if (request.keeps_groups && id && id == x.former)
       co_return fmt::format(
         "Another restore has yet to replace group {:?}, so messages still "
         "wait. If that restore has ended, repeat it with --replace, or run "
         "kvctl catalog resume.\n",
         name);
+    if (id && !request.only.empty() && name != request.only)
+      continue;
     wanted[name] = id;
     if (id && id != x.former && !x.is_missing)
       restored.insert(name);
