@@ -296,7 +296,11 @@ TEST_CASE_FIXTURE(littered_cluster,
   files.named.erase(files.named.rbegin()->first);
   sim.snapshot(id, only_group, 60s, [](auto&) {});
   sim.run_for(5s);
-  CHECK((seen["restart wanted"] > 0) == is_blocked);
+  std::optional<raft::errc> result;
+  sim.snapshot(id, only_group, 60s, [&](auto& x) { result = x.code; });
+  sim.run_for(5s);
+  CHECK(result == raft::errc::none);
+  CHECK(folder().lacks_files() == is_blocked);
 }
 
 TEST_CASE("a member goes on when a part of its full disk is freed") {

@@ -245,15 +245,12 @@ private:
     }
   }
 
-  /// The cleaner may need the space that the postponed checkpoint would free.
+  /// The cleaner may need the space that the postponed checkpoint would free. A restart is no way
+  /// out: it would drop all else that only this process still has.
   void check_removed_files(const value_store& values) {
-    if (!folder_.awaits_copy()
-        || (!folder_.lacks_space() && values.trouble().cleaning.empty()))
-      return;
-    folder_.check_names();
-    if (!folder_.would_lose_values())
-      cfg_.start_again("a new file of values was removed, and cannot be copied "
-                       "at present. A start writes it again");
+    if (folder_.awaits_copy()
+        && (folder_.lacks_space() || !values.trouble().cleaning.empty()))
+      folder_.give_up_copy();
   }
 
   void report_removed_files() {

@@ -42,8 +42,9 @@ bool value_folder::keep_also(const std::vector<value_file_ptr>& files) {
     return !keeps(x->number) && x->is_lost();
   });
   std::lock_guard guard{mutex_};
-  // If a start would fail anyway, a checkpoint may free the space for new copies.
-  awaited_ = lost != files.end() && !lacks_files_ ? (*lost)->number : 0;
+  // Waiting is of no use if a start would fail anyway.
+  auto waits = lost != files.end() && expects_copy_ && !lacks_files_;
+  awaited_ = waits ? (*lost)->number : 0;
   if (awaited_ != 0 || disk_->cut_files() > handled_cuts_)
     return false;
   for (auto& x : files)
@@ -64,7 +65,7 @@ void value_folder::keep_only(const number_set& numbers) {
     kept_ = disk_->is_lasting() ? numbers : number_set{};
     knows_checkpoint_ = true;
   }
-  expects_checkpoint_ = true;
+  expects_checkpoint_ = expects_copy_ = true;
   sweep();
 }
 

@@ -159,6 +159,11 @@ public:
   /// Whether a checkpoint was postponed for a lost file that the cleaner has not replaced yet.
   bool awaits_copy();
 
+  /// That file cannot be copied at present, so the next checkpoint may list it.
+  void give_up_copy() {
+    expects_copy_ = false;
+  }
+
   /// Checkpoints need not wait for so many `value_disk::cut_files`: a start would not bring their
   /// values back.
   void note_handled(uint64_t cuts) {
@@ -201,6 +206,7 @@ private:
   std::atomic<uint64_t> least_free_ = 0;
   std::atomic<uint64_t> promised_ = 0;
   std::atomic<bool> expects_checkpoint_ = true;
+  std::atomic<bool> expects_copy_ = true;
   std::atomic<bool> lacks_files_ = false;
   std::atomic<bool> uses_missing_files_ = false;
   std::atomic<uint64_t> handled_cuts_ = 0;

@@ -259,12 +259,10 @@ store_cluster::settings_for(uint64_t seed, history_limits limits,
                              .has_clients = has_clients});
     start_upkeep(group,
                  {.content = starting_->content,
-                  .rebuild =
-                    [this, id](const std::string& why) {
-                      complain(fmt::format("member {} gives up its files: {}",
-                                           id.value, why));
-                    },
-                  .start_again = [this](auto&) { ++seen["restart wanted"]; }});
+                  .rebuild = [this, id](const std::string& why) {
+                    complain(fmt::format("member {} gives up its files: {}",
+                                         id.value, why));
+                  }});
     processes_[id] = starting_;
     if (on_start)
       on_start(id, *starting_);
