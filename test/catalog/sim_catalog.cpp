@@ -1387,6 +1387,11 @@ TEST_CASE_FIXTURE(with_group,
   SUBCASE("it has no majority") {
     crash({1, 2});
   }
+  SUBCASE("its survivor has restarted, and can apply nothing") {
+    move_to({1, 2, 4});
+    crash({1, 2});
+    restart(server_id{4});
+  }
   SUBCASE("its nodes are out of reach") {
     separate(4, {1, 2, 3});
   }

@@ -44,8 +44,8 @@ struct restore_target {
   record_sender send;
   /// Returns `restore_report::in_doubt`.
   std::function<result_of<std::string>(const in_catalog::end_restore&)> end;
-  /// Returns whether any member of a group has loaded its state, after waiting for some election
-  /// timeouts at most. Fails with `machine_failed` if no voter can work, and otherwise if none
+  /// Returns whether any member of a group has loaded its state, after a limited
+  /// wait. Fails with `machine_failed` if no voter can work, and otherwise if none
   /// is known to be loading.
   std::function<result_of<bool>(const std::string& name)> has_loaded{};
 };

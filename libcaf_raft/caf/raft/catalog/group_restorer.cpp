@@ -2,6 +2,7 @@
 
 #include "caf/raft/catalog/former_group.hpp"
 #include "caf/raft/cluster/group_health.hpp"
+#include "caf/raft/cluster/patience.hpp"
 #include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/core/quorum.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
@@ -14,8 +15,6 @@
 namespace caf::raft::in_catalog {
 
 namespace {
-
-constexpr int attempts_without_answer = 3;
 
 /// Returns whether a member has applied anything. A poll of a feed waits a second for that,
 /// and reaches the members of other nodes, too.
@@ -332,7 +331,12 @@ task<result_of<bool>> group_restorer::has_loaded(std::string name) {
   auto& state = catalog_.state;
   co_await members_.await_start(state.at(name).id,
                                 local_members::until::reported);
-  for (auto attempt = 1;; ++attempt) {
+  auto& cfg = catalog_.node.cfg;
+  // By then, the catalog has heard of a slow factory at another node.
+  auto deadline = now(self) + patience_with_start(cfg)
+                  + 3 * cfg.catalog.election_timeout;
+  for (;;) {
+    auto is_late = now(self) >= deadline;
     auto x = state.at(name);
     if (!x.id)
       co_return failure{errc::outcome_unknown, "somebody has removed it"};
@@ -342,12 +346,15 @@ task<result_of<bool>> group_restorer::has_loaded(std::string name) {
     if (voters.has_any_failed && !voters.may_any_work)
       co_return failure{errc::machine_failed, text};
     group_actor client = members_.handles_of(x).client;
-    auto is_loaded = co_await has_applied(
-      self, client, catalog_.node.cfg.groups.election_timeout);
+    auto is_loaded = co_await has_applied(self, client,
+                                          cfg.groups.election_timeout);
+    if (is_loaded && *is_loaded)
+      co_return true;
     // The client waits only for a member that is known to be at work.
-    if (is_loaded ? *is_loaded || voters.may_any_work : voters.is_any_slow)
-      co_return is_loaded&&* is_loaded;
-    if (!health.can_commit || attempt == attempts_without_answer)
+    if (voters.is_any_slow
+        || (is_loaded && voters.may_any_work && health.can_commit))
+      co_return false;
+    if (!health.can_commit || is_late)
       co_return failure{errc::outcome_unknown,
                         "no member says that it has loaded the state; " + text};
   }
