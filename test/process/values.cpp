@@ -530,9 +530,13 @@ TEST_CASE("a stopping member leaves a shortened new file to its next start") {
   child.send(SIGTERM);
   auto client = servers.client(1);
   await("the delay", [&] { return client.get("/health").status == 503; });
-  fs::resize_file(servers.data_dir(1) + "/machine-state/2.values", 0);
-  await("the finding", [&] {
-    return mentions(servers.log_of(1), "was removed or shortened. Do not");
+  auto folder = servers.data_dir(1) + "/machine-state/";
+  await("the next file", [&] { return fs::exists(folder + "3.values"); });
+  fs::resize_file(folder + "2.values", 0);
+  CHECK(client.post("/snapshot").status != 200);
+  // For a removed file, checkpoints would go ahead after this.
+  await("the cleaner's failure", [&] {
+    return mentions(servers.log_of(1), "cannot free the space of old values");
   });
   CHECK(client.post("/snapshot").status != 200);
   child.kill();
