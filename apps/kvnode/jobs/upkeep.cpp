@@ -245,8 +245,8 @@ private:
     }
   }
 
-  /// The cleaner may need the space that the postponed checkpoint would free. A restart is no way
-  /// out: it would drop all else that only this process still has.
+  /// The cleaner may need the space that the postponed checkpoint would free. A restart would
+  /// be worse: this process may have the last good copy of other data.
   void check_removed_files(const value_store& values) {
     if (folder_.awaits_copy()
         && (folder_.lacks_space() || !values.trouble().cleaning.empty()))

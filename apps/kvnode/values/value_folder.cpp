@@ -37,7 +37,7 @@ value_file_ptr value_folder::create() {
 }
 
 bool value_folder::keep_also(const std::vector<value_file_ptr>& files) {
-  // This also counts the cuts that nobody has seen yet.
+  // `is_lost` also notices shortened files, so it comes before `cut_files`.
   auto lost = std::ranges::find_if(files, [this](auto& x) {
     return !keeps(x->number) && x->is_lost();
   });

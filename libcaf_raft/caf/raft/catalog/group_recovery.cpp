@@ -250,9 +250,17 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
     co_return doubts;
   catalog_.node.actors.say.of_group(x.id).warning("recovered: " + evidence);
   auto report = doubts->empty() ? evidence : evidence + "\n" + *doubts;
+  auto result = co_await await_recovered(x.name, report);
+  co_return result;
+}
+
+/// Waits until the new member has loaded the state.
+/// @returns The report, which also ends the text of a failure.
+task<result_of<std::string>>
+group_restorer::await_recovered(std::string name, std::string report) {
   result_of<bool> is_loaded = false;
   while (is_loaded && !*is_loaded)
-    is_loaded = co_await has_loaded(x.name);
+    is_loaded = co_await has_loaded(name);
   if (is_loaded)
     co_return report;
   auto why = in_backup::failed_load(is_loaded.error());

@@ -38,7 +38,8 @@ task<result_of<bool>> has_applied(scheduled_actor* self, group_actor group,
 
 } // namespace
 
-/// What the catalog knows of the voters of a group. Learners get their state from these.
+/// What the catalog knows of the voters of a group. Learners do not count: they can get
+/// the state only from a voter.
 struct voter_machines {
   voter_machines(const table& state, const record& group) {
     for (auto [id, x] : judge_group(state, group).members) {

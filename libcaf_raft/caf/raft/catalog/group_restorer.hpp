@@ -62,6 +62,8 @@ private:
   task<result_of<done>> check_unchanged(record x, index_t last);
   task<result_of<done>> rebuild(record x, std::shared_ptr<copied_member> from);
   task<result_of<std::string>> replace(record x, index_t last);
+  task<result_of<std::string>> await_recovered(std::string name,
+                                               std::string report);
   /// Returns the argument of the factory for the unfinished group.
   group_info next_group() const;
 
