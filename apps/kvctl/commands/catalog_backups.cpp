@@ -114,10 +114,12 @@ public:
       auto answer = post(replace ? "restore?replace" : "restore", x);
       if (!answer)
         return answer.error();
-      sent_at_ = env_.now();
       return answer->at("taken").get<bool>();
     };
     result.has_loaded = std::bind_front(&restoring_node::has_loaded, this);
+    result.now = env_.now;
+    result.wait_for_restored = result.wait_for_kept
+      = opts_.is_timeout_given ? opts_.timeout : usual_limit_for_load;
     result.end = [this](const auto& x) -> result_of<std::string> {
       auto answer = post("resume", as_text(to_fields(x)));
       if (!answer)
@@ -161,13 +163,7 @@ private:
       return failure{is_machine_failure(sent.answer) ? errc::machine_failed
                                                      : errc::outcome_unknown,
                      reason_of(sent.answer)};
-    auto is_loaded = json::parse(sent.answer.body).at("loaded").get<bool>();
-    if (is_loaded
-        || env_.now() - sent_at_
-             < (opts_.is_timeout_given ? opts_.timeout : usual_limit_for_load))
-      return is_loaded;
-    return failure{errc::outcome_unknown,
-                   "its member has not loaded the state within --timeout"};
+    return json::parse(sent.answer.body).at("loaded").get<bool>();
   }
 
   caf::raft::result_of<json> post(const std::string& route,
@@ -189,8 +185,6 @@ private:
   const environment& env_;
   /// The result of the first `post` that has failed.
   std::optional<outcome> code_;
-  /// When the node has answered the last record.
-  std::chrono::steady_clock::time_point sent_at_;
   bool has_warned_ = false;
 };
 

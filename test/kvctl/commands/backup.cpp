@@ -116,7 +116,7 @@ TEST_CASE("a restore of groups succeeds only if their members have loaded") {
          {{refusal(404)}, outcome::done, "cannot tell", 2},
          {{loading, halted}, outcome::refused, "does not work: no room", 1},
          {{loaded, halted}, outcome::refused, "'g 2' is restored, but", 2},
-         {{loading}, outcome::unknown, "within --timeout", 1},
+         {{loading}, outcome::unknown, "state in time", 1},
          {{refusal(409)}, outcome::unknown, "not known whether it works", 1},
          {{not_sent()}, outcome::unknown, "not known whether it works", 1}}) {
     CAPTURE(x.text);

@@ -27,11 +27,48 @@ std::string progress_of(const restore_report& x) {
                      x.restored.size(), x.restored.front());
 }
 
-result_of<done> await_load(const std::string& name, const restore_target& at) {
-  result_of<bool> is_loaded = !at.has_loaded;
-  while (is_loaded && !*is_loaded)
-    is_loaded = at.has_loaded(name);
-  return is_loaded ? result_of<done>{done{}} : failed_load(is_loaded.error());
+/// Waits for members to load, within one limit. Asks for each at least once.
+class load_wait {
+public:
+  load_wait(const restore_target& at, timespan limit)
+    : at_(at),
+      limit_(limit),
+      began_(at.has_loaded ? at.now() : time_point{}) {
+    // nop
+  }
+
+  result_of<done> operator()(const std::string& name) const {
+    while (at_.has_loaded) {
+      auto is_loaded = at_.has_loaded(name);
+      if (!is_loaded)
+        return failed_load(is_loaded.error());
+      if (*is_loaded)
+        break;
+      if (at_.now() - began_ >= limit_)
+        return failed_load(
+          {errc::outcome_unknown, "no member has loaded the state in time"});
+    }
+    return done{};
+  }
+
+private:
+  const restore_target& at_;
+  timespan limit_;
+  time_point began_;
+};
+
+/// An interrupted restore may have left a group that does not work.
+void check_kept(const contents& groups, const restore_target& at,
+                restore_report& report) {
+  std::set<std::string_view> kept{report.kept.begin(), report.kept.end()};
+  load_wait await_load{at, at.wait_for_kept};
+  for (auto& x : groups) {
+    if (!kept.contains(x.name))
+      continue;
+    if (auto ok = await_load(x.name); !ok)
+      report.left_out.emplace_back(x).problem = "it exists, but "
+                                                + ok.error().text;
+  }
 }
 
 result_of<restore_report> send_each(backup_reader& from, contents groups,
@@ -50,17 +87,16 @@ result_of<restore_report> send_each(backup_reader& from, contents groups,
       return failure{is_taken.error().code,
                      fmt::format("group '{}': {}{}", x.name,
                                  is_taken.error().text, progress_of(result))};
-    // Also for a kept group, which an interrupted restore may have left.
-    auto ok = await_load(x.name, to);
-    if (!ok && *is_taken)
+    if (!*is_taken) {
+      result.kept.push_back(x.name);
+      continue;
+    }
+    if (auto ok = load_wait{to, to.wait_for_restored}(x.name); !ok)
       return failure{ok.error().code,
                      fmt::format("group '{}' is restored, but {}. The restore "
                                  "has stopped here, so repeat it afterwards{}",
                                  x.name, ok.error().text, progress_of(result))};
-    (*is_taken ? result.restored : result.kept).push_back(x.name);
-    if (!ok)
-      result.left_out.emplace_back(x).problem = "it exists, but "
-                                                + ok.error().text;
+    result.restored.push_back(x.name);
   }
   return result;
 }
@@ -78,6 +114,37 @@ result_of<done> begin_in_steps(in_catalog::begin_restore all,
     ok = to.begin(step);
   }
   return ok;
+}
+
+/// As `send_each`, while the messages of these groups wait.
+result_of<restore_report>
+send_between_steps(backup_reader& from, const contents& wanted,
+                   in_catalog::begin_restore all, bool replace,
+                   const restore_target& to) {
+  if (auto ok = begin_in_steps(all, to); !ok)
+    return ok.error();
+  auto result = send_each(from, wanted, to);
+  // The groups have to be compared at once. Without names, the step ends all restores.
+  if (all.names.size() > in_catalog::max_names_in_step)
+    all.names.clear();
+  auto doubts = to.end({.names = all.names,
+                        .has_failed = !result,
+                        .only = all.only,
+                        .keeps_groups = !replace});
+  if (result && !doubts)
+    return failure{doubts.error().code,
+                   doubts.error().text
+                     + ". The groups are restored. Run kvctl catalog resume, "
+                       "which names any messages in doubt"};
+  if (result)
+    result->in_doubt = *doubts;
+  else if (doubts && !doubts->empty())
+    return failure{result.error().code,
+                   result.error().text
+                     + ". The catalog waits for the groups of this file, and "
+                       "backups are incomplete without them. To give them up, "
+                       "run kvctl catalog resume --without-missing"};
+  return result;
 }
 
 } // namespace
@@ -115,31 +182,11 @@ result_of<restore_report> restore_groups(const std::string& path,
   if (wanted.empty() && !cfg.only.empty())
     return failure{errc::invalid_argument,
                    fmt::format("{} has no group '{}'", path, cfg.only)};
-  if (!to.begin || all.names.empty())
-    return send_each(*file, wanted, to);
-  if (auto ok = begin_in_steps(all, to); !ok)
-    return ok.error();
-  auto result = send_each(*file, wanted, to);
-  // The groups have to be compared at once. Without names, the step ends all restores.
-  if (all.names.size() > in_catalog::max_names_in_step)
-    all.names.clear();
-  auto doubts = to.end({.names = all.names,
-                        .has_failed = !result,
-                        .only = cfg.only,
-                        .keeps_groups = !cfg.replace});
-  if (result && !doubts)
-    return failure{doubts.error().code,
-                   doubts.error().text
-                     + ". The groups are restored. Run kvctl catalog resume, "
-                       "which names any messages in doubt"};
+  auto result = !to.begin || all.names.empty()
+                  ? send_each(*file, wanted, to)
+                  : send_between_steps(*file, wanted, all, cfg.replace, to);
   if (result)
-    result->in_doubt = *doubts;
-  else if (doubts && !doubts->empty())
-    return failure{result.error().code,
-                   result.error().text
-                     + ". The catalog waits for the groups of this file, and "
-                       "backups are incomplete without them. To give them up, "
-                       "run kvctl catalog resume --without-missing"};
+    check_kept(wanted, to, *result);
   return result;
 }
 

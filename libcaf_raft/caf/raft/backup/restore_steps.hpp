@@ -3,6 +3,7 @@
 #include "caf/raft/backup/format.hpp"
 #include "caf/raft/backup/restore_bounds.hpp"
 #include "caf/raft/detail/bindings.hpp"
+#include "caf/raft/time.hpp"
 
 #include <functional>
 
@@ -48,6 +49,12 @@ struct restore_target {
   /// wait. Fails with `machine_failed` if no voter can work, and otherwise if none
   /// is known to be loading.
   std::function<result_of<bool>(const std::string& name)> has_loaded{};
+  /// Measures the following limits. Needed with `has_loaded`.
+  std::function<time_point()> now{};
+  /// How long each restored group may take to load.
+  timespan wait_for_restored = timespan::max();
+  /// How long all kept groups together may take. No trial has shown that they can load.
+  timespan wait_for_kept = std::chrono::minutes(10);
 };
 
 /// Turns a failure of `restore_target::has_loaded` into `machine_failed` or `outcome_unknown`, with a
@@ -55,7 +62,7 @@ struct restore_target {
 failure failed_load(const failure& why);
 
 /// As `send_groups`, with the steps that groups with messages need before and after it. Sends
-/// a group only when the one before it is loaded.
+/// a group only when the one that it has restored before is loaded. Checks the kept groups last.
 result_of<restore_report> restore_groups(const std::string& path,
                                          const restore_options& cfg,
                                          const restore_target& to);

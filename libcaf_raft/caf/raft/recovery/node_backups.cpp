@@ -128,7 +128,7 @@ restore_target restore_target_at(const running_groups& to, bool replace) {
   auto has_loaded = [step](const std::string& name) {
     return step(in_catalog::restore_step{in_catalog::await_load{name}});
   };
-  return {step, send, step, has_loaded};
+  return {step, send, step, has_loaded, &std::chrono::steady_clock::now};
 }
 
 result_of<restore_report> restore(node& to, const std::string& path,

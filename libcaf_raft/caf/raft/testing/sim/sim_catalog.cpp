@@ -461,7 +461,9 @@ sim_catalog::restore(server_id at, const std::string& path,
   auto has_loaded = [&](const std::string& name) {
     return step(in_catalog::restore_step{in_catalog::await_load{name}});
   };
-  return in_backup::restore_groups(path, cfg, {step, send, step, has_loaded});
+  auto now = [this] { return sim_.now(); };
+  return in_backup::restore_groups(path, cfg,
+                                   {step, send, step, has_loaded, now});
 }
 
 } // namespace caf::raft::testing
