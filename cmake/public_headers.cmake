@@ -11,7 +11,7 @@ function(caf_raft_public_headers root result)
   # For programs that put a server together themselves, as kvnode does.
   foreach(name admin/console admin/health admin/json admin/json_views
                admin/member_changes admin/member_routes admin/operations admin/reporter
-               http/access http/audit http/credentials http/dry_run http/failures
+               http/access http/audit http/credentials http/failures http/guards
                http/http_counters
                http/http_server http/http_settings http/request_fields http/routes
                http/protocol_session http/text http/tls_stream http/tokens http/worker_part

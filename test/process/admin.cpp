@@ -474,10 +474,13 @@ TEST_CASE("kvctl shows a catalog, saves it, and restores a group") {
   });
   auto nodes = json::parse(client.get("/catalog").body).at("nodes");
   auto address = nodes.at(0).at("address").get<std::string>();
+  // Python's libraries write `False`.
+  CHECK(client.post("/catalog/retire?node=1&cancel=False", "").status == 200);
   CHECK(contains(client.post("/catalog/add?address=" + address, "").body,
                  "is being retired"));
-  for (auto* route : {"add", "retire?node=x", "move?nodes=1,x", "mend?skip=1",
-                      "drop-versions", "restore"})
+  for (auto* route :
+       {"add", "retire?node=x", "move?nodes=1,x", "mend?skip=1",
+        "drop-versions", "restore", "recover?name=b&yes=undefined"})
     CHECK(client.post(std::string{"/catalog/"} + route, "").status == 400);
   for (auto* route :
        {"move?name=b", "mend?name=a%20b", "recover?name=a%20b&yes"})

@@ -123,7 +123,7 @@ void read_message(const nlohmann::json& from, Message& to, int depth) {
   for (int i = 0; i < type.field_count(); ++i) {
     const auto* field = type.field(i);
     auto value = from.find(field->name());
-    if (value == from.end())
+    if (value == from.end() || value->is_null())
       value = from.find(field->json_name());
     if (value == from.end() || value->is_null())
       continue;

@@ -203,6 +203,7 @@ http_answer json_error(const rpc_error& x, bool is_stream) {
                                {"http_status", phrase}}}};
   auto result = json_answer(raft::admin::dump(body));
   result.status = status;
+  result.is_outcome_unknown = x.is_outcome_unknown;
   return result;
 }
 

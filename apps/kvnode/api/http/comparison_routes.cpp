@@ -4,6 +4,7 @@
 #include "kvnode/api/http/store_plan.hpp"
 
 #include <caf/raft/http/audit.hpp>
+#include <caf/raft/http/guards.hpp>
 
 #include <chrono>
 #include <memory>
@@ -81,6 +82,7 @@ plan compare_members(const kv_request& x) {
   };
   result.may_write = true;
   result.audit = audit_action("compare the states");
+  refuse_if_conditional(result, x.request);
   return result;
 }
 

@@ -63,12 +63,11 @@ parse_conditions(const http_request& request) {
 }
 
 result_of<raft::read_as::mode> parse_consistency(const query_string& from) {
-  if (auto local = from.find("local")) {
-    if (*local == "true" || local->empty())
-      return raft::read_as::mode{.kind = raft::read_as::kind::local};
-    if (*local != "false")
-      return invalid("local: expected true or false");
-  }
+  auto is_local = parse_flag(from, "local");
+  if (!is_local)
+    return is_local.error();
+  if (*is_local)
+    return raft::read_as::mode{.kind = raft::read_as::kind::local};
   auto asked = from.find("consistency");
   if (auto mode = asked ? parse_read_mode(*asked) : raft::read_as::mode{})
     return *mode;

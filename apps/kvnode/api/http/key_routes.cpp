@@ -279,9 +279,13 @@ plan list_at(const kv_request& x, uint64_t limit, version_t revision) {
 
 /// Handles GET /kv: reads a page of keys, or what its parameters name.
 plan list(const kv_request& x) {
-  if (x.query.find("watch"))
+  auto watches = parse_flag(x.query, "watch");
+  auto wants_leases = parse_flag(x.query, "leases");
+  if (!watches || !wants_leases)
+    return bad_request((watches ? wants_leases : watches).error().text);
+  if (*watches)
     return watch_keys(x);
-  if (x.query.find("leases"))
+  if (*wants_leases)
     return all_leases(x);
   if (auto id = x.query.find("lease"))
     return show_lease(x, *id);

@@ -4,8 +4,8 @@
 #include "kvnode/api/http/unknown_users.hpp"
 
 #include <caf/raft/http/audit.hpp>
-#include <caf/raft/http/dry_run.hpp>
 #include <caf/raft/http/failures.hpp>
+#include <caf/raft/http/guards.hpp>
 
 #include <fmt/format.h>
 

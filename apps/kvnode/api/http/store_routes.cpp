@@ -5,6 +5,8 @@
 #include "kvnode/api/http/store_plan.hpp"
 #include "kvnode/api/http/transaction_json.hpp"
 
+#include <caf/raft/http/guards.hpp>
+
 #include <algorithm>
 #include <list>
 #include <string>
@@ -102,6 +104,14 @@ plan one_lease(const kv_request& x) {
                     });
 }
 
+/// Leases have no entity tags.
+template <auto Handle>
+plan without_conditions(const kv_request& x) {
+  auto result = Handle(x);
+  refuse_if_conditional(result, x.request);
+  return result;
+}
+
 } // namespace
 
 plan show_lease(const kv_request& x, std::string_view id) {
@@ -141,8 +151,8 @@ kv_routes store_routes() {
   static constexpr kv_route rows[] = {
     // The service refuses a reader one that writes.
     {"/txn", posting, readers, run_transaction},
-    {"/leases", of_all, of_keys, lease_collection},
-    {"/leases/", of_one, of_keys, one_lease},
+    {"/leases", of_all, of_keys, without_conditions<lease_collection>},
+    {"/leases/", of_one, of_keys, without_conditions<one_lease>},
   };
   return rows;
 }

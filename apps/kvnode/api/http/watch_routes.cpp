@@ -190,7 +190,7 @@ private:
     if (!watch_)
       return channel_.answer(
         error_answer(503, "overloaded", "too many watches"));
-    channel_.begin_stream("text/event-stream");
+    channel_.begin_stream("text/event-stream; charset=utf-8");
     // With this id, a client that is cut off before any change misses nothing.
     channel_.send(fmt::format("{}event: ready\ndata: {{\"revision\":{}}}\n\n",
                               id_line(first_.value - 1), present.newest.value));
@@ -245,19 +245,20 @@ raft::failure invalid_watch(std::string text) {
 raft::result_of<watch_topic> parse_topic(const query_string& from) {
   auto key = from.find("key");
   auto prefix = from.find("prefix");
-  auto values = from.find("values").value_or("true");
+  auto values = parse_flag(from, "values", true);
+  auto previous = parse_flag(from, "previous");
   if (key && prefix)
     return invalid_watch("key and prefix cannot be combined");
   if (key && key->empty())
     return invalid_watch("the key is empty");
-  if (values != "true" && values != "false")
-    return invalid_watch("values: expected true or false");
+  if (!values || !previous)
+    return (values ? previous : values).error();
   return watch_topic{
     .key = std::string{key.value_or(prefix.value_or(""))},
     .end = key ? "" : end_of_prefix(prefix.value_or("")),
     .encode = encode_change,
-    .wants_previous = from.find("previous").value_or("false") != "false",
-    .wants_values = values == "true",
+    .wants_previous = *previous,
+    .wants_values = *values,
   };
 }
 

@@ -7,8 +7,8 @@
 #include "caf/raft/admin/operations.hpp"
 #include "caf/raft/admin/request_routes.hpp"
 #include "caf/raft/http/audit.hpp"
-#include "caf/raft/http/dry_run.hpp"
 #include "caf/raft/http/failures.hpp"
+#include "caf/raft/http/guards.hpp"
 #include "caf/raft/http/request_fields.hpp"
 
 #include <fmt/format.h>
@@ -289,7 +289,7 @@ routes_of(const server_settings& cfg,
     files["json_offer.js"] = "export const offersJson = true;\n";
   }
   std::for_each(result.rows.begin() + common_rows, result.rows.end(),
-                refuse_dry_runs);
+                refuse_guards);
   for (auto& x : cfg.routes) {
     if (auto problem = problem_of(x, result.rows); !problem.empty())
       return invalid_setting("the route", x.path, problem);

@@ -38,10 +38,8 @@ struct catalog_call {
     return json::object();
   }
 
-  /// `?replace=false` must not replace anything.
-  bool is_set(std::string_view flag) const {
-    auto value = request.query.find(flag);
-    return value && *value != "false" && *value != "0";
+  result_of<bool> flag(std::string_view parameter) const {
+    return parse_flag(request.query, parameter);
   }
 };
 
@@ -64,8 +62,11 @@ result_of<json> add_node(const catalog_call& x) {
                     "put a new machine there, start it with the id {0}, "
                     "and run kvctl catalog retire {0} --cancel",
                     y.id.value)};
+  auto is_learner = x.flag("learner");
+  if (!is_learner)
+    return is_learner.error();
   auto members = ask(x.catalog,
-                     change{.members = {{{}, *address, !x.is_set("learner")}}});
+                     change{.members = {{{}, *address, !*is_learner}}});
   if (!members)
     return members.error();
   for (auto& y : members->members)
@@ -78,7 +79,10 @@ result_of<json> retire_node(const catalog_call& x) {
   auto id = parse_number(x.text("node"));
   if (!id)
     return expected_parameter("node=ID");
-  return x.send(in_catalog::retire_node{server_id{*id}, x.is_set("cancel")});
+  auto cancels = x.flag("cancel");
+  if (!cancels)
+    return cancels.error();
+  return x.send(in_catalog::retire_node{server_id{*id}, *cancels});
 }
 
 result_of<json> move_group(const catalog_call& x) {
@@ -117,17 +121,22 @@ result_of<json> drop_versions(const catalog_call& x) {
 }
 
 result_of<json> recover_group(const catalog_call& x) {
-  auto is_meant = x.is_set("yes");
+  auto is_meant = x.flag("yes");
+  if (!is_meant)
+    return is_meant.error();
   auto evidence = ask(x.catalog,
-                      in_catalog::recover_here{x.text("name"), !is_meant});
+                      in_catalog::recover_here{x.text("name"), !*is_meant});
   if (!evidence)
     return evidence.error();
-  return json{{"evidence", *evidence}, {"recovered", is_meant}};
+  return json{{"evidence", *evidence}, {"recovered", *is_meant}};
 }
 
 result_of<json> restore_group(const catalog_call& x) {
+  auto replaces = x.flag("replace");
+  if (!replaces)
+    return replaces.error();
   auto is_taken = in_backup::restore_record(x.groups, x.request.body,
-                                            x.is_set("replace"));
+                                            *replaces);
   if (!is_taken)
     return is_taken.error();
   return json{{"taken", *is_taken}};
@@ -158,7 +167,10 @@ result_of<json> resume_messages(const catalog_call& x) {
   in_catalog::end_restore step;
   if (!x.request.body.empty() && !from_fields(as_bytes(x.request.body), step))
     return unreadable_step();
-  step.gives_up_missing = x.is_set("without-missing");
+  auto gives_up = x.flag("without-missing");
+  if (!gives_up)
+    return gives_up.error();
+  step.gives_up_missing = *gives_up;
   auto doubts = in_backup::restore_target_at(x.groups, false).end(step);
   if (!doubts)
     return doubts.error();

@@ -1,6 +1,6 @@
 #include "caf/raft/admin/member_changes.hpp"
 
-#include "caf/raft/http/dry_run.hpp"
+#include "caf/raft/http/guards.hpp"
 #include "caf/raft/http/request_fields.hpp"
 #include "caf/raft/http/text.hpp"
 #include "caf/raft/node_address.hpp"
@@ -82,11 +82,10 @@ result_of<ask_change> with_conditions(ask_change asked,
   if (!checked)
     return checked;
   auto& wanted = *checked;
-  if (auto dry_run = query.find("dry_run")) {
-    if (!dry_run->empty() && *dry_run != "true" && *dry_run != "false")
-      return invalid_change("dry_run: expected true or false");
-    wanted.change.dry_run = *dry_run != "false";
-  }
+  auto dry_run = parse_flag(query, "dry_run");
+  if (!dry_run)
+    return dry_run.error();
+  wanted.change.dry_run = *dry_run;
   if (!wanted.change.dry_run && asks_for_dry_run(query))
     return invalid_change("the parameter for a dry run is dry_run");
   if (auto wait = query.find("wait")) {

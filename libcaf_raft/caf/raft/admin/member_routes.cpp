@@ -4,8 +4,8 @@
 #include "caf/raft/admin/json_views.hpp"
 #include "caf/raft/admin/member_changes.hpp"
 #include "caf/raft/http/audit.hpp"
-#include "caf/raft/http/dry_run.hpp"
 #include "caf/raft/http/failures.hpp"
+#include "caf/raft/http/guards.hpp"
 #include "caf/raft/http/request_fields.hpp"
 #include "caf/raft/http/text.hpp"
 #include "caf/raft/support/plain_text.hpp"
@@ -123,7 +123,7 @@ plan plan_action(const routed_request& from, group_request what,
     });
   });
   result.audit = audit_action(std::move(action));
-  refuse_if_dry_run(result, from.query);
+  refuse_if_guarded(result, from.request, from.query);
   return result;
 }
 

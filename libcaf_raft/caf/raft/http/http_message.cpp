@@ -106,7 +106,8 @@ void append(std::string& to, const http_answer& answer,
     add(head, "Allow: ", *answer.allow, "\r\n");
   if (!answer.timing.empty())
     add(head, "Server-Timing: ", answer.timing, "\r\n");
-  if (answer.status == 429 || answer.status == 503)
+  if ((answer.status == 429 || answer.status == 503)
+      && !answer.is_outcome_unknown)
     add(head, "Retry-After: 1\r\n");
   add_connection(head, form);
   if (answer.content == http_answer::content_t::json)

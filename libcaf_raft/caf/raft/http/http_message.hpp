@@ -115,6 +115,11 @@ struct http_answer {
   std::string_view header{};
   /// The headers Raft-Read, Raft-Index and Raft-Age.
   std::optional<read_as::stamp> stamp{};
+  /// Leaves out Retry-After, on which libraries repeat even a write by themselves.
+  bool is_outcome_unknown = false;
+
+  CAF_RAFT_ALL_MEMBERS(status, content, text, view, version, allow, timing,
+                       depends_on_accept, header, stamp, is_outcome_unknown)
 
   std::string_view body() const {
     return text.empty() ? view : std::string_view{text};
@@ -162,3 +167,4 @@ http_answer bad_request(std::string_view message);
 
 CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::connection_facts, 2)
 CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::http_request, 18)
+CAF_RAFT_BOUND_MEMBERS(caf::raft::admin::http_answer, 10)

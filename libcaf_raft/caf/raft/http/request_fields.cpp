@@ -122,6 +122,18 @@ result_of<uint64_t> parse_number(const query_string& from,
   return *value;
 }
 
+result_of<bool> parse_flag(const query_string& from, std::string_view name,
+                           bool otherwise) {
+  auto text = from.find(name);
+  if (!text)
+    return otherwise;
+  auto value = parse_flag(*text);
+  if (!value)
+    return failure{errc::invalid_argument,
+                   std::string{name} + ": expected true or false"};
+  return *value;
+}
+
 result_of<uint64_t> parse_page_limit(const query_string& from) {
   auto limit = parse_number(from, "limit", 100);
   if (!limit)

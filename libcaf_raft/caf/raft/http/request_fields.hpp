@@ -39,6 +39,9 @@ result_of<read_conditions> parse_read_conditions(const http_request& from);
 result_of<uint64_t> parse_number(const query_string& from,
                                  std::string_view name, uint64_t otherwise);
 
+result_of<bool> parse_flag(const query_string& from, std::string_view name,
+                           bool otherwise = false);
+
 result_of<uint64_t> parse_page_limit(const query_string& from);
 
 /// Whether a client wants plain text rather than JSON (RFC 9110, 12.5.1).

@@ -1,6 +1,7 @@
 #include "caf/raft/http/routes.hpp"
 
 #include "caf/raft/http/audit.hpp"
+#include "caf/raft/http/guards.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
 #include <fmt/format.h>
@@ -132,8 +133,10 @@ plan find_plan(const http_request& request, const route_options& options) {
     return error_answer(404, "not_found",
                         "this port has only metrics and health checks");
   if (row == nullptr && !api_path && options.gateway)
-    if (auto result = options.gateway(request))
+    if (auto result = options.gateway(request)) {
+      refuse_if_guarded(*result, request, *query);
       return unless_foreign(std::move(*result), request, options);
+    }
   // The paths of the gateway have no rows.
   if (row == nullptr && !api_path && !options.fallback && options.gateway
       && request.method == http_method::options)

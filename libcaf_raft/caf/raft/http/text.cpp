@@ -1,5 +1,6 @@
 #include "caf/raft/http/text.hpp"
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/locale/utf.hpp>
 #include <fmt/format.h>
 #include <kj/encoding.h>
@@ -88,6 +89,15 @@ query_string::find(std::string_view name) const {
   for (auto& [key, value] : parameters_)
     if (key == name)
       return value;
+  return std::nullopt;
+}
+
+std::optional<bool> parse_flag(std::string_view xs) {
+  auto fits = [xs](std::string_view word) { return boost::iequals(xs, word); };
+  if (std::ranges::any_of(std::array{"", "true", "yes", "on", "1"}, fits))
+    return true;
+  if (std::ranges::any_of(std::array{"false", "no", "off", "0"}, fits))
+    return false;
   return std::nullopt;
 }
 

@@ -39,6 +39,10 @@ private:
 /// Parses an unsigned decimal number; `nullopt` if `xs` has anything else.
 std::optional<uint64_t> parse_number(std::string_view xs);
 
+/// Parses the value of a parameter that turns something on: nothing, `true`, `yes`, `on` or `1`,
+/// or one of their opposites, in either case.
+std::optional<bool> parse_flag(std::string_view xs);
+
 /// Returns `linearizable`, `lease`, `at-least`, `at-most` or `local`.
 std::string_view consistency_name(read_as::kind x);
 

@@ -1,3 +1,4 @@
+#include "kvnode/api/etcd/rpc.hpp"
 #include "kvnode/support/api_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -194,6 +195,22 @@ TEST_CASE_FIXTURE(api_fixture, "clients do not repeat a slow MoveLeader") {
   channel->settle();
   CHECK(channel->end == grpc_code::unknown);
   CHECK(channel->end_text.ends_with("leader transfer took too long"));
+}
+
+TEST_CASE("an answer invites a repetition only if nothing was done") {
+  auto invites = [](raft::errc code) {
+    std::string text;
+    append(text, etcd::json_error(etcd::error_of(code, ""), false), {});
+    return text.find("Retry-After") != std::string::npos;
+  };
+  CHECK(invites(raft::errc::no_leader));
+  CHECK_FALSE(invites(raft::errc::outcome_unknown));
+}
+
+TEST_CASE_FIXTURE(api_fixture,
+                  "a null does not hide the other name of a field") {
+  expect({{"kv/put", R"({"key":"YQ==","ignore_value":null,"ignoreValue":true})",
+           "400 !3 key not found"}});
 }
 
 TEST_CASE_FIXTURE(api_fixture, "failures of the group have etcd's texts") {

@@ -60,7 +60,9 @@ TEST_CASE("requests to /kv/KEY are parsed as reads, writes and deletes") {
       {"GET /kv/a?consistency=stale", "400"},
       {"GET /kv/a?local=true", "local get a"},
       {"GET /kv/a?local=false", "get a"},
-      {"GET /kv/a?local=1", "400"},
+      {"GET /kv/a?local=1", "local get a"},
+      {"GET /kv/a?local=False", "get a"},
+      {"GET /kv/a?local=maybe", "400"},
       {"GET /kv/a If-None-Match: \"12\"", "get a unless 12"},
       {"GET /kv/a If-None-Match: W/\"12\"", "get a unless 12"},
       {"GET /kv/a If-None-Match: *", "get a unless any"},
@@ -307,6 +309,24 @@ TEST_CASE("below /_api/, no path is a key or a member") {
       {"PUT /kv/_api/a", "put _api/a=v"},
     },
     "v");
+}
+
+TEST_CASE("a change is refused if the gateway would ignore its guard") {
+  auto options = routes_for();
+  options.gateway = [](const http_request& x) {
+    plan result{http_answer{}};
+    result.may_write = x.target.starts_with("/v3/kv/put");
+    return std::optional{result};
+  };
+  auto status = [&](const std::string& text) {
+    return route(request_from(text), options).answer.value().status;
+  };
+  CHECK(status("POST /v3/kv/put?dry_run=False") == 200);
+  for (std::string guard : {"?dry_run", " If-Match: *", " If-None-Match: *"}) {
+    CAPTURE(guard);
+    CHECK(status("POST /v3/kv/put" + guard) == 400);
+    CHECK(status("POST /v3/kv/range" + guard) == 200);
+  }
 }
 
 TEST_CASE("the gateway gets an answer to its preflight without bare keys") {

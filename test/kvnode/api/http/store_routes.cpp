@@ -94,6 +94,20 @@ std::string nested(size_t depth) {
 
 } // namespace
 
+TEST_CASE_FIXTURE(routed_store, "a change of a lease ignores no condition") {
+  auto path
+    = "/_api/leases/"
+      + json_of("POST /leases", R"({"ttl":30})")["id"].get<std::string>();
+  for (std::string guard : {" If-Match: \"9\"", " If-None-Match: *"}) {
+    CAPTURE(guard);
+    CHECK(ask("POST /leases" + guard, R"({"ttl":30})").starts_with("400"));
+    CHECK(ask("POST " + path + guard).starts_with("400"));
+    CHECK(ask("DELETE " + path + guard).starts_with("400"));
+  }
+  CHECK(json_of("GET /kv?leases=True")["leases"].size() == 1);
+  CHECK(json_of("GET /kv?leases=False&watch=False").contains("items"));
+}
+
 TEST_CASE("keys that are named like the newer routes keep their bare paths") {
   check(
     {

@@ -77,7 +77,7 @@ TEST_CASE_FIXTURE(events_fixture, "a stream resumes after Last-Event-ID") {
   put("a");
   put("a");
   put("ab");
-  CHECK(get("key=a&from=1&values=false", "2") == 200);
+  CHECK(get("key=a&from=1&values=False&previous=False", "2") == 200);
   CHECK(heard()
         == "id: 2\nevent: ready\ndata: {\"revision\":4}\n\n"
            "id: 3\nevent: change\n"
@@ -151,7 +151,8 @@ TEST_CASE_FIXTURE(events_fixture, "a stream ends at a compaction") {
 }
 
 TEST_CASE_FIXTURE(events_fixture, "a watch is refused before its stream") {
-  for (const auto* x : {"key=a&prefix=a", "key=", "from=x", "values=no"})
+  for (const auto* x :
+       {"key=a&prefix=a", "key=", "from=x", "values=none", "previous=none"})
     CHECK(get(x) == 400);
   CHECK(get("", "x") == 400);
   options.tokens = std::make_shared<token_file>(
