@@ -1,6 +1,7 @@
 // Compiled alone: it specializes a template.
 
 #include "caf/raft/detail/type_tree.hpp"
+#include "caf/raft/outbox.hpp"
 #include "caf/raft/typed_machine.hpp"
 
 #include <doctest/doctest.h>
@@ -310,6 +311,26 @@ TEST_CASE("a new order is a conflict, also among equal types") {
   CHECK_FALSE(change<add, inserted>().empty());
   CHECK_FALSE(
     change<std::variant<add, subtract>, std::variant<subtract, add>>().empty());
+}
+
+TEST_CASE("notices keep their places, and the types of their messages") {
+  using in_machine::answered;
+  using in_machine::undelivered;
+  auto before = with<add, undelivered<add>, answered<add, box<bool>>>();
+  CHECK(
+    conflict(before, with<add, undelivered<add>, answered<add, box<bool>>,
+                          undelivered<subtract>, answered<subtract, bool>>())
+    == "");
+  CHECK(conflict(before, with<add, undelivered<subtract>,
+                              answered<add, box<bool>>, undelivered<add>>())
+          .starts_with("the order differs"));
+  CHECK(
+    conflict(before, with<add, undelivered<add>, answered<subtract, box<bool>>,
+                          answered<add, box<bool>>>())
+      .starts_with("the order differs"));
+  CHECK(conflict(before,
+                 with<add, undelivered<account>, answered<add, box<bool>>>())
+        != "");
 }
 
 TEST_CASE("another machine is a conflict, also with equal types") {

@@ -63,7 +63,10 @@ bool read_answer(bytes_view from, Answer& x) {
 /// Adds a command, query or answer to a section, under the name of the request.
 template <class T, class Request = T>
 void describe_encoded(type_tree& section) {
-  if constexpr (uses_fields<codec<T>>)
+  // A message that was sent by one version may come back to the next.
+  if constexpr (notice_type<T>)
+    describe_encoded<decltype(T::message), Request>(section);
+  else if constexpr (uses_fields<codec<T>>)
     type_lister<field_reader>{section}.add_new<T>();
   else
     machine_description::add_unknown(section);

@@ -27,6 +27,27 @@ std::string full_name(std::string_view signature) {
   return result.substr(0, result.find_last_not_of('_') + 1);
 }
 
+constexpr std::string_view notice_prefix = "caf_raft_in_machine_";
+
+/// Returns the last identifier. A notice also gets that of its message, so that it keeps its
+/// name if another notice is added.
+std::string short_name(std::string_view signature) {
+  auto result = last_name(signature);
+  if ((result != "undelivered" && result != "answered")
+      || !full_name(signature).starts_with(notice_prefix))
+    return result;
+  auto message = signature.substr(signature.find('<', signature.find('=')) + 1);
+  size_t end = 0;
+  for (auto depth = 0; end < message.size(); ++end) {
+    auto x = message[end];
+    if (depth == 0 && (x == ',' || x == '>'))
+      break;
+    depth += (x == '<' ? 1 : 0) - (x == '>' ? 1 : 0);
+  }
+  return fmt::format("{}{}_{}", notice_prefix, result,
+                     last_name(message.substr(0, end)));
+}
+
 bool has_named_part(const type_tree& x, const std::string& name) {
   return !name.empty()
          && std::ranges::count(x.parts, name, &type_tree::name) > 0;
@@ -94,8 +115,7 @@ bool are_related(const type_tree& ours, const type_tree& theirs) {
   for (size_t i = 0; i < common; ++i)
     for (auto& x : ours.parts[i].parts)
       // Machines of all kinds have the notices of an outbox.
-      if (has_named_part(theirs.parts[i], x.name) && x.name != "undelivered"
-          && x.name != "answered")
+      if (has_named_part(theirs.parts[i], x.name) && !is_notice(x))
         return true;
   return ours.name == theirs.name;
 }
@@ -198,10 +218,14 @@ std::string last_name(std::string_view signature) {
 void name_by_types(std::vector<type_tree>& neighbours) {
   std::map<std::string, size_t> uses;
   for (auto& x : neighbours)
-    ++uses[x.name = last_name(x.signature)];
+    ++uses[x.name = short_name(x.signature)];
   for (auto& x : neighbours)
     if (!x.name.empty() && uses[x.name] > 1)
       x.name = full_name(x.signature);
+}
+
+bool is_notice(const type_tree& command) {
+  return command.name.starts_with(notice_prefix);
 }
 
 std::string type_conflict(std::string_view ours, std::string_view theirs,

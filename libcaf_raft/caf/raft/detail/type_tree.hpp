@@ -57,6 +57,9 @@ std::string last_name(std::string_view signature);
 /// where neighbours share the last one.
 void name_by_types(std::vector<type_tree>& neighbours);
 
+/// Returns whether a command is an `undelivered` or an `answered`.
+bool is_notice(const type_tree& command);
+
 /// Where the other description comes from.
 enum class types_of : uint8_t {
   /// Commands and the state count, and no field may be missing in this program.

@@ -34,12 +34,6 @@ timespan most_patience(const in_machine::outgoing_message& x,
          + std::chrono::seconds(x.command.size() / bytes_per_second);
 }
 
-/// Several notices of one kind are named by their whole types (`name_by_types`).
-bool is_notice(const detail::type_tree& command) {
-  return command.name == "undelivered" || command.name == "answered"
-         || command.name.starts_with("caf_raft_in_machine_");
-}
-
 /// Returns whether the commands of two machines have the same names. Machines of the same name may
 /// have renamed some. Their own names prove little, since they lack the namespace.
 bool have_same_commands(const detail::type_tree& x,
