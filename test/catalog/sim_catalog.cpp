@@ -9,6 +9,7 @@
 #include "fixtures/tally.hpp"
 
 #include <deque>
+#include <fstream>
 
 namespace sharded_test {
 
@@ -1126,6 +1127,29 @@ TEST_CASE_FIXTURE(with_group,
   all.restore(server_id{5}, path, {.only = "a", .replace = true}).value();
   settle();
   CHECK(*use(5, "a", total{}) == 1);
+}
+
+TEST_CASE_FIXTURE(with_group, "a state may be newer than its backup says") {
+  scratch_directory home;
+  auto path = home.path + "/backup";
+  for (auto node : ids({1, 2, 3}))
+    update(node);
+  sim.run_for(5s);
+  all.save(server_id{1}, path).value();
+  // As from a member with 0.3.0 that has switched while it took its snapshot.
+  auto file = in_backup::backup_reader::open(path).value();
+  auto offset = file.groups().at(0).offset;
+  auto part = in_backup::decode(file.read(offset).value()).value();
+  REQUIRE(std::exchange(part.group.state.version, 1) == 2);
+  in_backup::writer older;
+  auto text = older.add(part);
+  std::ofstream{path} << text << older.finish();
+  use(1, "a", add{}).value();
+  check_refused(all.restore(server_id{5}, path, {.replace = true}),
+                errc::rejected, "does not run version 2");
+  CHECK(*use(1, "a", total{}) == 2);
+  all.restore(server_id{1}, path, {.replace = true}).value();
+  CHECK(*use(1, "a", total{}) == 1);
 }
 
 TEST_CASE_FIXTURE(with_group,

@@ -966,6 +966,27 @@ TEST_CASE_FIXTURE(offices, "a backup names a removed group of its cut") {
   CHECK(contains(saved.problem, "was removed"));
 }
 
+TEST_CASE_FIXTURE(offices, "a backup begins again in the middle of a group") {
+  std::vector nodes{node_1 + 1, node_1 + 2, node_1 + 3};
+  auto id = all.ask(node_1, in_catalog::create{"large", nodes}).value().id;
+  for (auto i = 0; i < 40; ++i)
+    ask("large", letter{std::to_string(i) + std::string(60'000, 'x')}).value();
+  auto leader = all.statuses().at(id).front().leader;
+  for (auto x : nodes)
+    sim.network().limit_rate(x, node_1, 256 << 10);
+  // It sends its first message, and then its snapshot gets out of reach.
+  all.spawn<office_v1>(node_1 + 1,
+                       [](caf::scheduled_actor* self, auto catalog) {
+                         return write_later(self, catalog, {"large", "c"});
+                       });
+  sim.at(sim.now() + 7s, [&] { sim.crash(leader, crash_kind::process); });
+  sim.at(sim.now() + 9s, [&] { sim.start(leader); });
+  CHECK(all.save(node_1, backup).value().back().problem == "");
+  all.restore(node_1, backup, {"large", true}).value();
+  CHECK(of("large").got.size() == 40);
+  CHECK(of("large").sent["c"] == 1);
+}
+
 TEST_CASE_FIXTURE(offices, "a backup notices the first messages of a cluster") {
   create_slow_groups();
   without_outbox = node_1;

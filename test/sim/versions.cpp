@@ -3,6 +3,7 @@
 
 #include "fixtures/sim_fixture.hpp"
 
+#include "caf/raft/core/ledger/ledger.hpp"
 #include "caf/raft/data/feed_protocol.hpp"
 #include "caf/raft/data/operation.hpp"
 #include "caf/raft/explain.hpp"
@@ -427,6 +428,36 @@ TEST_CASE_FIXTURE(programs, "the first command of a new group waits for its "
     make = [] { return std::make_unique<new_program>(); };
     sim.start_all();
     CHECK(write(first, undo{}) == "0");
+  }
+}
+
+TEST_CASE("a backup names the version of its snapshot, also during a switch") {
+  // Asks at each step, until the snapshot has included the switch several times.
+  for (auto delay = 0, checked = 0; checked < 10; ++delay) {
+    REQUIRE(delay < 500);
+    programs x;
+    auto& sim = x.sim;
+    x.run<old_program>(x.all);
+    x.run<new_program>({first, second});
+    x.lead(first);
+    x.write(first, add{5});
+    auto last = [&] { return sim.disk(first).find(one)->last_index(); };
+    auto of_switch = last() + 1;
+    sim.crash(third, crash_kind::process);
+    sim.start(third);
+    REQUIRE(sim.run_until([&] { return last() >= of_switch; }, 10s));
+    for (auto i = 0; i < delay; ++i)
+      sim.step(sim.now() + 1s);
+    feed_request backup{.from = {}, .snapshot = snapshot_request{of_switch}};
+    auto answer = outcome_at(sim, first, request_kind::feed, to_fields(backup),
+                             10s);
+    snapshot_part part;
+    if (!from_fields(answer.answer, part) || !part.of)
+      continue;
+    auto ledger = bytes_view{part.chunk}.first(part.of->ledger_size);
+    REQUIRE(core::load_ledger(ledger).value().version == 2);
+    CHECK(part.of->version == 2);
+    ++checked;
   }
 }
 

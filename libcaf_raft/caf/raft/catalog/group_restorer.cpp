@@ -72,32 +72,30 @@ public:
       throw std::runtime_error{"the node is stopped"};
     group_ = group.id;
     machine_ = at.make(group);
-    loader_ = machine_->loader_of_version(saved.state.version);
+    least_version_ = saved.state.version;
     ledger_size_ = saved.state.ledger_size;
     return machine_->describe_types();
   }
 
   void add(bytes_view chunk, bool is_last) {
-    if (!loader_)
-      throw std::runtime_error{"it has no loader"};
-    auto of_ledger = chunk.first(
-      std::min<uint64_t>(ledger_size_ - ledger_.size(), chunk.size()));
-    ledger_.insert(ledger_.end(), of_ledger.begin(), of_ledger.end());
-    if (of_ledger.size() < chunk.size())
-      loader_->write(chunk.subspan(of_ledger.size()));
+    if (!loader_) {
+      auto of_ledger = chunk.first(
+        std::min<uint64_t>(ledger_size_ - ledger_.size(), chunk.size()));
+      ledger_.insert(ledger_.end(), of_ledger.begin(), of_ledger.end());
+      chunk = chunk.subspan(of_ledger.size());
+      if (ledger_.size() < ledger_size_ && !is_last)
+        return;
+      begin_with_ledger();
+    }
+    if (!chunk.empty())
+      loader_->write(chunk);
     if (is_last)
       loader_->finish();
   }
 
   /// Returns whether this group, or another one of its backup, has exchanged messages.
   bool has_messages() const {
-    if (ledger_.empty())
-      return false;
-    auto found = core::load_ledger(ledger_);
-    if (!found)
-      throw std::runtime_error{
-        "it was saved by a later release of the library"};
-    return found->messages.has_exchanged() || found->messages.last_cut;
+    return has_messages_;
   }
 
   /// The member loads the state again. Over this copy, that could fail for lack of space.
@@ -117,12 +115,30 @@ public:
   }
 
 private:
+  /// As for the member, the ledger decides the version.
+  void begin_with_ledger() {
+    auto found = core::load_ledger(std::exchange(ledger_, {}));
+    if (!found)
+      throw std::runtime_error{
+        "it was saved by a later release of the library"};
+    has_messages_ = found->messages.has_exchanged() || found->messages.last_cut;
+    auto version = std::max(least_version_, found->version);
+    if (!machine_->runnable_versions().has(version))
+      throw std::runtime_error{
+        fmt::format("it does not run version {}", version)};
+    loader_ = machine_->loader_of_version(version);
+    if (!loader_)
+      throw std::runtime_error{"it has no loader"};
+  }
+
   std::shared_ptr<void> entered_;
   group_id group_;
   std::unique_ptr<state_machine> machine_;
   std::unique_ptr<state_loader> loader_;
   uint64_t ledger_size_ = 0;
   bytes ledger_;
+  uint64_t least_version_ = 0;
+  bool has_messages_ = false;
 };
 
 void group_restorer::end_trial() {

@@ -181,6 +181,11 @@ private:
       auto ok = co_await save(group, from);
       if (ok && holds_)
         ok = co_await holds_->confirm(group.id);
+      // An earlier attempt may have written parts. The next pass replaces this record.
+      if (ok && needs_holds_ && versions_.contains(group.id)) {
+        group.problem = "its messages were not paused";
+        write({group});
+      }
       if (ok)
         co_return ok;
       if (attempt == max_attempts)
@@ -248,10 +253,11 @@ private:
   void write(const part& x) {
     versions_[x.group.id] = x.group.problem.empty() ? x.group.state.version : 0;
     last_progress_ = now(self);
-    if (!x.group.problem.empty()) {
-      std::lock_guard guard{to_->mutex};
+    // The last record of a group counts.
+    if (std::lock_guard guard{to_->mutex}; x.group.problem.empty())
+      to_->left_out.erase(x.group.id);
+    else
       to_->left_out.insert(x.group.id);
-    }
     pass_on(file_.add(x));
   }
 

@@ -111,6 +111,10 @@ private:
     auto later = co_await fetch_status(self, member_);
     if (!later)
       co_return later.error();
+    // The group may have switched while it took the snapshot.
+    auto& newer = later->machine_version;
+    if (result.of && result.of->last.index >= newer.since)
+      result.of->version = std::max(result.of->version, newer.running);
     result.has_exchanged = later->symptoms.outbox.has_exchanged;
     result.is_under_way = later->symptoms.snapshot_bytes.has_value();
     // A snapshot from the leader is stored before it is loaded.

@@ -445,6 +445,11 @@ result_of<in_backup::contents> sim_catalog::save(server_id at,
   auto whole = in_backup::backup_reader::open(path);
   if (!whole)
     return whole.error();
+  auto is_missing = [](auto& x) { return !x.problem.empty(); };
+  if (std::cmp_not_equal(node->backup->left_out(),
+                         std::ranges::count_if(whole->groups(), is_missing)))
+    return failure{errc::invalid_argument,
+                   "the stream has miscounted the groups that its file lacks"};
   return whole->groups();
 }
 
