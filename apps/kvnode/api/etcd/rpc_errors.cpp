@@ -112,7 +112,9 @@ rpc_error error_of(store_error x) {
     case store_error::root_needed:
       return as_etcd(invalid_argument, to_string(x));
     case store_error::result_dropped:
-      return {unavailable, std::string{to_string(x)}};
+      return {.code = unavailable,
+              .text = std::string{to_string(x)},
+              .is_outcome_unknown = true};
   }
   return {internal, std::string{to_string(x)}};
 }

@@ -125,7 +125,7 @@ void backup_call::on_stop() {
 
 plan key_or_backup(const kv_request& x) {
   auto has_backups = x.facts.backups != nullptr;
-  if (has_backups && x.query.find("file"))
+  if (has_backups && is_on(x.query, "file"))
     return x.is_for_all_keys() ? get_backup(x) : refuse_keys(x.prefix());
   auto as_key = x;
   as_key.rest = "backup";

@@ -10,6 +10,7 @@
 #include <caf/raft/admin/member_changes.hpp>
 #include <caf/raft/admin/member_routes.hpp>
 #include <caf/raft/assert.hpp>
+#include <caf/raft/http/guards.hpp>
 #include <caf/raft/http/request_fields.hpp>
 #include <caf/raft/node_address.hpp>
 #include <caf/raft/support/plain_text.hpp>
@@ -37,8 +38,11 @@ plan change_cluster(const routed_request& x) {
     if (!address)
       return bad_request(address.error().text);
     wanted.change.members.push_back({.id = {}, .address = *address});
-    if (end == list.size())
-      return plan_members(wanted);
+    if (end == list.size()) {
+      auto result = plan_members(wanted);
+      refuse_if_guarded(result, x.request, x.query);
+      return result;
+    }
     list.remove_prefix(end + 1);
   }
 }
@@ -81,6 +85,8 @@ plan change_member(const kv_request& x) {
   auto todo = plan_members(adds ? parse_example_member(x)
                                 : parse_removal(x.request, x.rest, x.query),
                            change_reply::empty);
+  if (adds)
+    refuse_if_guarded(todo, x.request, x.query);
   if (todo.answer)
     return todo;
   auto id = std::string{x.rest};

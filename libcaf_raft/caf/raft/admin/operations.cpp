@@ -24,8 +24,8 @@ plan alive_route(const routed_request& x, const operations& of) {
 }
 
 plan health_route(const routed_request& x, const operations& of) {
-  return x.query.find("live") ? alive_route(x, of)
-                              : of_group<ready_route>(x, of);
+  return is_on(x.query, "live") ? alive_route(x, of)
+                                : of_group<ready_route>(x, of);
 }
 
 plan all_members_route(const routed_request& x, const operations& of) {

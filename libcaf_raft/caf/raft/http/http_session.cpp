@@ -27,7 +27,7 @@ bool is_probe(const http_request& x) {
            || path.starts_with("/livez/");
   auto query = query_string::parse(target.substr(path.size() + 1));
   return query
-         && (query->find("live") || query->find("serializable") == "true");
+         && (is_on(*query, "live") || query->find("serializable") == "true");
 }
 
 } // namespace

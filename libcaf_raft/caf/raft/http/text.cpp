@@ -101,6 +101,10 @@ std::optional<bool> parse_flag(std::string_view xs) {
   return std::nullopt;
 }
 
+bool is_on(const query_string& from, std::string_view name) {
+  return parse_flag(from.find(name).value_or("no")).value_or(true);
+}
+
 std::optional<uint64_t> parse_number(std::string_view xs) {
   uint64_t result = 0;
   auto last = xs.data() + xs.size();

@@ -43,6 +43,9 @@ std::optional<uint64_t> parse_number(std::string_view xs);
 /// or one of their opposites, in either case.
 std::optional<bool> parse_flag(std::string_view xs);
 
+/// For a parameter that takes any value: returns whether it is there, and does not say no.
+bool is_on(const query_string& from, std::string_view name);
+
 /// Returns `linearizable`, `lease`, `at-least`, `at-most` or `local`.
 std::string_view consistency_name(read_as::kind x);
 

@@ -198,13 +198,14 @@ TEST_CASE_FIXTURE(api_fixture, "clients do not repeat a slow MoveLeader") {
 }
 
 TEST_CASE("an answer invites a repetition only if nothing was done") {
-  auto invites = [](raft::errc code) {
+  auto invites = [](auto code) {
     std::string text;
-    append(text, etcd::json_error(etcd::error_of(code, ""), false), {});
+    append(text, etcd::json_error(etcd::error_of(code), false), {});
     return text.find("Retry-After") != std::string::npos;
   };
   CHECK(invites(raft::errc::no_leader));
   CHECK_FALSE(invites(raft::errc::outcome_unknown));
+  CHECK_FALSE(invites(store_error::result_dropped));
 }
 
 TEST_CASE_FIXTURE(api_fixture,

@@ -58,6 +58,7 @@ TEST_CASE("requests to /members are parsed as membership changes") {
                     "\xef\xbb\xbfhttp://127.0.0.1:42379\r\n"})
     check({{"POST /4", "get 4: add 4@127.0.0.1:42379 plain; 409"}}, body);
   check({{"POST /4", "400"}}, "nowhere");
+  check({{"POST /4?dry_run", "400"}, {"POST /4 If-Match: *", "400"}}, "a:1");
   auto posted = [](std::string_view target, std::string_view body) {
     return describe(routed(std::string{"POST "} + std::string{target}, body));
   };

@@ -130,6 +130,7 @@ TEST_CASE("requests about the member and its group are parsed") {
     {"GET /members", "members"},
     {"GET /health", "health"},
     {"GET /health?live", "live"},
+    {"GET /health?live=False", "health"},
     {"POST /health", "405 allow GET, HEAD, OPTIONS"},
     {"GET /livez", "live"},
     {"GET /readyz", "health"},
@@ -255,6 +256,8 @@ TEST_CASE("CKite: a GET that writes needs --dialect ckite") {
     {"PUT /put/key1/value1", "405 allow GET, OPTIONS"},
     {"GET /changecluster/a:1,b:2", "set 0@a:1 0@b:2"},
     {"GET /changecluster/a:1,,b:2", "400"},
+    {"GET /changecluster/a:1?dry_run", "400"},
+    {"GET /changecluster/a:1 If-Match: *", "400"},
     {"GET /changecluster/", "400"},
   };
   check(with, {}, true);
