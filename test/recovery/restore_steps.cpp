@@ -60,10 +60,12 @@ TEST_CASE("kept groups that hang share one limit, and hold up no other group") {
   using std::chrono::minutes;
   scratch_directory home;
   time_point now;
+  std::optional<time_point> sent;
   std::optional<time_point> ended;
   in_backup::restore_target node;
   node.begin = [](auto&) { return done{}; };
-  node.send = [](const std::string& x) {
+  node.send = [&](const std::string& x) {
+    sent = now;
     return in_backup::decode(x)->group.name == "4";
   };
   node.end = [&](auto&) {
@@ -80,8 +82,8 @@ TEST_CASE("kept groups that hang share one limit, and hold up no other group") {
   auto report = *in_backup::restore_groups(write_groups(home, 4), {}, node);
   CHECK(report.restored == std::vector<std::string>{"4"});
   CHECK(report.kept == std::vector<std::string>{"1", "2", "3"});
-  CHECK(ended == time_point{minutes(60)});
-  CHECK(now == time_point{minutes(72)});
+  CHECK(sent == time_point{});
+  CHECK(ended == time_point{minutes(72)});
   REQUIRE(report.left_out.size() == 2);
   CHECK(report.left_out[1].name == "2");
   CHECK(report.left_out[1].problem.find("not known") != std::string::npos);

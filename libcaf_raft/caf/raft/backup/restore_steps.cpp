@@ -98,6 +98,8 @@ result_of<restore_report> send_each(backup_reader& from, contents groups,
                                  x.name, ok.error().text, progress_of(result))};
     result.restored.push_back(x.name);
   }
+  // Before the restore ends, which compares the messages only of groups that answer.
+  check_kept(groups, to, result);
   return result;
 }
 
@@ -182,12 +184,9 @@ result_of<restore_report> restore_groups(const std::string& path,
   if (wanted.empty() && !cfg.only.empty())
     return failure{errc::invalid_argument,
                    fmt::format("{} has no group '{}'", path, cfg.only)};
-  auto result = !to.begin || all.names.empty()
-                  ? send_each(*file, wanted, to)
-                  : send_between_steps(*file, wanted, all, cfg.replace, to);
-  if (result)
-    check_kept(wanted, to, *result);
-  return result;
+  if (!to.begin || all.names.empty())
+    return send_each(*file, wanted, to);
+  return send_between_steps(*file, wanted, all, cfg.replace, to);
 }
 
 result_of<restore_report> send_groups(const std::string& path,
