@@ -94,6 +94,8 @@ TEST_CASE("each kind of value comes back as it was sent") {
   CHECK(echo<uint64_t>("18446744073709551615") == "18446744073709551615");
   CHECK(echo<int64_t>("-9223372036854775808") == "-9223372036854775808");
   CHECK(echo<std::deque<float>>("[0.1, 3]") == "[0.1,3]");
+  CHECK(echo<std::deque<float>>("[-3.4028235e+38,-0.0,0]")
+        == "[-3.4028235e+38,-0.0,0]");
   CHECK(echo<std::set<index_t>>("[2,1]") == "[1,2]");
   CHECK(echo<std::optional<bytes>>("null") == "null");
 }

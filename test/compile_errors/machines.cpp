@@ -108,6 +108,21 @@ struct table {
   std::vector<numbered> rows;
 };
 
+/// Looks like a list of itself, as `nlohmann::json` does.
+class document {
+public:
+  using value_type = document;
+
+  void clear();
+  document& emplace_back();
+
+private:
+  void* content_ = nullptr;
+};
+
+// error: fields takes numbers, enums, bool, std::string
+struct with_document : counter<document> {};
+
 // error: fields takes double and float, but no long double
 struct with_long_double : counter<measured> {};
 
@@ -354,7 +369,7 @@ template void make<without_commands, without_constructor, without_index,
                    without_query, without_answer>();
 template void
 make<with_long_double, with_steady_time, with_pointer, with_private_members,
-     with_elements_that_need_arguments, with_constant_fields>();
+     with_elements_that_need_arguments, with_constant_fields, with_document>();
 template void
 make<with_private_save, with_other_view, with_member_fields, with_save_alone,
      with_changing_save, with_state_that_is_not_copied, plain_and_not_copied>();

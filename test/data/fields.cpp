@@ -224,6 +224,16 @@ TEST_CASE("types without members can be nested") {
   CHECK(x.size() == 3);
 }
 
+TEST_CASE("a monostate does not shift the bounds of later records") {
+  using value
+    = std::tuple<std::optional<std::monostate>,
+                 std::variant<std::monostate, bool>, std::pair<int, int>>;
+  value written{std::monostate{}, std::monostate{}, {1, 2}};
+  value read;
+  REQUIRE(from_fields(to_fields(written), read));
+  CHECK(read == written);
+}
+
 TEST_CASE("an application can write the elements of a map itself") {
   prices x{{{1, 20}, {-3, 40}}};
   auto stored = first_release_fields(x);

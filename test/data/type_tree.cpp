@@ -22,6 +22,12 @@ namespace {
 
 struct total {};
 
+struct own_notice {
+  using is_notice = void;
+
+  int64_t id = 0;
+};
+
 template <class Commands, class State = int64_t, class Answer = int64_t>
 struct counter {
   using commands = Commands;
@@ -316,6 +322,7 @@ TEST_CASE("a new order is a conflict, also among equal types") {
 TEST_CASE("notices keep their places, and the types of their messages") {
   using in_machine::answered;
   using in_machine::undelivered;
+  CHECK(with<own_notice>().find("integer id") != std::string::npos);
   auto before = with<add, undelivered<add>, answered<add, box<bool>>>();
   CHECK(
     conflict(before, with<add, undelivered<add>, answered<add, box<bool>>,

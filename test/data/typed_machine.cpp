@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
+#include <numeric>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -260,6 +262,78 @@ TEST_CASE("a state with nested types of the first release can be read") {
   loader->write(to_bytes(first_release));
   loader->finish();
   CHECK(total_of(x) == 201);
+}
+
+namespace {
+
+template <class T, size_t Size>
+struct row {
+  std::array<T, Size> cells; // NOLINT: without an initializer on purpose.
+};
+
+template <class T, size_t CommandSize = 1, size_t StateSize = CommandSize>
+struct sheet {
+  using commands = list<row<T, CommandSize>>;
+  using queries = list<total>;
+  static constexpr bool snapshots = true;
+
+  bool apply(index_t, const row<T, CommandSize>& x) {
+    std::ranges::copy(x.cells, cells.begin());
+    return true;
+  }
+
+  int64_t query(total) const {
+    return std::accumulate(cells.begin(), cells.end(), int64_t{0});
+  }
+
+  std::array<T, StateSize> cells{};
+};
+
+template <class Machine>
+int64_t sum_in(Machine& x) {
+  int64_t result = -1;
+  from_fields(x.query(Machine::encode_query(total{})), result);
+  return result;
+}
+
+void copy_state(state_machine& from, state_machine& to) {
+  bytes all;
+  for (auto view = from.view(); view->read(all, 1 << 20);)
+    continue;
+  auto loader = to.loader();
+  loader->write(all);
+  loader->finish();
+}
+
+} // namespace
+
+TEST_CASE("a snapshot is refused if one of its numbers would be cut off") {
+  typed_machine<sheet<int64_t>> wide;
+  typed_machine<sheet<int32_t>> narrow;
+  wide.apply(index_t{1}, wide.encode_command(row<int64_t, 1>{-5}));
+  copy_state(wide, narrow);
+  wide.apply(index_t{2}, wide.encode_command(row<int64_t, 1>{5'000'000'000}));
+  CHECK_THROWS_AS(copy_state(wide, narrow), std::invalid_argument);
+  CHECK(sum_in(narrow) == -5);
+}
+
+TEST_CASE("the new elements of a longer array in a command are zero") {
+  typed_machine<sheet<int64_t, 4>> longer;
+  auto newer = longer.encode_command(row<int64_t, 4>{1, 2, 3, 4});
+  auto older
+    = typed_machine<sheet<int64_t>>::encode_command(row<int64_t, 1>{7});
+  longer.apply(index_t{1}, newer);
+  longer.apply(index_t{2}, older);
+  CHECK(sum_in(longer) == 7);
+}
+
+TEST_CASE("a state may be larger than the stack") {
+  using large = typed_machine<sheet<int64_t, 1, (9 << 20) / 8>>;
+  auto from = std::make_unique<large>();
+  auto to = std::make_unique<large>();
+  from->apply(index_t{1}, large::encode_command(row<int64_t, 1>{7}));
+  copy_state(*from, *to);
+  CHECK(sum_in(*to) == 7);
 }
 
 TEST_CASE("a machine that cannot be saved has no snapshots") {

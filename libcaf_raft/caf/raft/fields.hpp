@@ -374,23 +374,27 @@ private:
       return;
     auto get_at = [&]<size_t... Is>(std::index_sequence<Is...>) {
       auto place = std::to_integer<size_t>(*from);
-      return ((place == Is && (get_content(x.template emplace<Is>()), true))
+      return ((place == Is && (get_alternative(x.template emplace<Is>()), true))
               || ...);
     };
     if (!get_at(std::index_sequence_for<Ts...>{}))
       fail();
   }
 
+  template <class T>
+  void get_alternative(T& x) {
+    if constexpr (!std::is_same_v<T, std::monostate>)
+      get_content(x);
+  }
+
   /// Reads the value of an optional or a variant.
   template <class T>
   void get_content(T& x) {
     // Without bounds, a record without members takes no bytes.
-    if constexpr (!std::is_same_v<T, std::monostate>) {
-      if (detail::is_record<T>() && !bounds_.present())
-        get(x);
-      else
-        get_element(x);
-    }
+    if (detail::is_record<T>() && !bounds_.present())
+      get(x);
+    else
+      get_element(x);
   }
 
   /// Reads a value that must be there: only the last members of a type may be
@@ -458,8 +462,12 @@ template <class T>
 bytes to_fields(const T& x) {
   field_writer out;
   // `fields` serves both directions and takes a mutable reference.
-  auto copy = x;
-  out(copy);
+  if constexpr (sizeof(T) > detail::max_bytes_on_stack) {
+    out(*detail::on_heap<T>{new T(x)}.value);
+  } else {
+    auto copy = x;
+    out(copy);
+  }
   return out.take();
 }
 

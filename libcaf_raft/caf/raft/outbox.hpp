@@ -11,6 +11,7 @@ namespace caf::raft::in_machine {
 template <class Message>
 struct undelivered {
   using is_notice = void;
+  using sent_message = Message;
 
   group_address to{};
   Message message{};
@@ -22,6 +23,7 @@ struct undelivered {
 template <class Message, class Answer>
 struct answered {
   using is_notice = void;
+  using sent_message = Message;
 
   group_address by{};
   Message message{};

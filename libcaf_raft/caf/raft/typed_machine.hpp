@@ -64,8 +64,8 @@ bool read_answer(bytes_view from, Answer& x) {
 template <class T, class Request = T>
 void describe_encoded(type_tree& section) {
   // A message that was sent by one version may come back to the next.
-  if constexpr (notice_type<T>)
-    describe_encoded<decltype(T::message), Request>(section);
+  if constexpr (notice_type<T> && requires { typename T::sent_message; })
+    describe_encoded<typename T::sent_message, Request>(section);
   else if constexpr (uses_fields<codec<T>>)
     type_lister<field_reader>{section}.add_new<T>();
   else
@@ -488,14 +488,18 @@ private:
   }
 
   void load_fields(bytes_view from) {
-    auto fresh = *initial_;
+    detail::on_heap<Machine> fresh{new Machine(*initial_)};
     field_reader in{from, true};
-    in(fresh);
+    in(*fresh.value);
     if (!in.at_end())
       throw std::invalid_argument(
         "the snapshot cannot be loaded: it is truncated, or a newer version of "
         "this state machine wrote it");
-    machine_ = std::move(fresh);
+    if (in.has_narrowed())
+      throw std::invalid_argument(
+        "the snapshot cannot be loaded: it has a number that is too large for "
+        "its field in this state machine");
+    machine_ = std::move(*fresh.value);
   }
 
   /// Encodes the position of the type in its list as one byte, then the value.
@@ -508,7 +512,8 @@ private:
   static bool dispatch(bytes_view encoded, F fun) {
     auto whole = false;
     auto decode = [&]<class T>(std::type_identity<T>) {
-      T x;
+      // An older command may lack members, and these may lack an initializer.
+      auto x = T();
       whole = codec<T>::decode(encoded.subspan(1), x);
       if (whole)
         fun(std::as_const(x));

@@ -245,7 +245,7 @@ struct json_codec<T, json_kind::binary> {
 template <class T>
 struct json_codec<std::optional<T>, json_kind::optional> {
   static_assert(
-    !detail::is_a<T, std::optional>,
+    !detail::is_a<T, std::optional> && !std::is_same_v<T, std::monostate>,
     "JSON has only one null: use a variant in place of nested optionals");
 
   static json_shape shape() {

@@ -198,9 +198,11 @@ uint64_t json_input::integer(int64_t min, uint64_t max) const {
 }
 
 double json_input::number(double max) const {
-  if (!value.is_number() || std::abs(value.get<double>()) > max)
+  // The shortest text of the largest float is a little above it.
+  auto limit = max * (1 + 0x1p-25);
+  if (!value.is_number() || std::abs(value.get<double>()) > limit)
     place.fail(fmt::format("expected a number from -{0:.2} to {0:.2}", max));
-  return value.get<double>();
+  return std::clamp(value.get<double>(), -max, max);
 }
 
 const std::string& json_input::text() const {
@@ -255,12 +257,14 @@ void json_output::number(double x) const {
     text("NaN");
   else if (std::isinf(x))
     text(x > 0 ? "Infinity" : "-Infinity");
+  else if (x == 0 && std::signbit(x))
+    to += "-0.0"; // Parsers take -0 for an integer.
   else
     append_format(to, "{}", x);
 }
 
 void json_output::number(float x) const {
-  if (std::isfinite(x))
+  if (std::isfinite(x) && x != 0)
     append_format(to, "{}", x);
   else
     number(static_cast<double>(x));

@@ -60,6 +60,13 @@ concept sequence = requires(T& x) {
   { x.emplace_back() } -> std::same_as<typename T::value_type&>;
 };
 
+/// For example `nlohmann::json`. Such a value is not always a list, and a number is its own element.
+template <class T>
+concept dynamic_value
+  = std::same_as<T, typename T::value_type> && !requires(T & x) {
+  x.resize(0);
+};
+
 /// A set or map, ordered or not, that has each key only once.
 template <class T>
 concept keyed = requires {
@@ -151,7 +158,7 @@ constexpr field_kind kind_of() {
     return kind_of_container<T>(field_kind::optional);
   else if constexpr (is_a<T, std::variant>)
     return kind_of_container<T>(field_kind::variant);
-  else if constexpr (keyed<T> || sequence<T>)
+  else if constexpr (keyed<T> || (sequence<T> && !dynamic_value<T>) )
     return kind_of_container<T>(field_kind::container);
   else if constexpr (tuple_like<T> || plain_struct<T>)
     return field_kind::record;

@@ -58,6 +58,8 @@ struct on_heap {
   T* value;
 };
 
+constexpr size_t max_bytes_on_stack = 16 << 10;
+
 /// Describes how fields.hpp encodes types.
 /// @tparam Reader `field_reader`: the `fields` of an application need not take
 ///                other archives, and must accept new objects with this one.
