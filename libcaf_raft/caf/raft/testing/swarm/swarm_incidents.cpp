@@ -120,6 +120,9 @@ public:
     member_identity readmitted{follower_, sim_.disk(follower_).incarnation()};
     demand([&] { return core::names(members(), readmitted); },
            fmt::format("member {} is not readmitted", follower_.value));
+    if (leaves != follower_ && coin())
+      demand([this] { return members().voters == before_.voters; },
+             "a readmitted voter has not just got its vote back");
     make(change{.kind = change_kind::remove, .members = {{absent, {}}}});
     demand([this] { return members().voters == before_.voters; },
            "the voters are not those from before a plan that was given up");
