@@ -137,7 +137,12 @@ private:
     if (renewed.end.code == outcome::refused)
       return fail({outcome::not_done, "the lease has ended"});
     auto& problem = renewed.end.problem;
+    if (renewed.answer.kind == reply::kind_t::answered)
+      last_refusal_ = problem;
     why_not_renewed_ = problem.empty() ? "" : ". The last attempt: " + problem;
+    // The last attempt often has too little time to get the same refusal again.
+    if (!last_refusal_.empty() && last_refusal_ != problem)
+      why_not_renewed_ = ". An attempt was refused: " + last_refusal_;
     if (renewed.end.code == outcome::done)
       note_renewal(renewed_at_ = begin);
     else
@@ -349,6 +354,8 @@ private:
   lock_time renew_at_;
   /// The end of a sentence; empty after a renewal.
   std::string why_not_renewed_;
+  /// Empty after a renewal.
+  std::string last_refusal_;
   /// Without a renewal by then, the lock counts as lost.
   lock_time give_up_at_;
   std::string key_;

@@ -119,6 +119,14 @@ TEST_CASE("a command is gone before a lease ends that cannot be renewed") {
   CHECK(x.events == "0 " + started + "17000 term; 20000 kill; ");
 }
 
+TEST_CASE("a lost lock names the refusal, not the lack of time at the end") {
+  lock_stage x;
+  x.serve = [&x](const request& y) {
+    return x.now < 6s ? x.answer(y) : x.now < 15s ? refusal(401) : lost();
+  };
+  CHECK(x.run({"lock", "n", "job"}).find("the reason") != std::string::npos);
+}
+
 TEST_CASE("a command is stopped when its lease has ended") {
   lock_stage x;
   x.fails_at = 1s;
