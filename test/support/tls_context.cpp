@@ -504,6 +504,13 @@ TEST_CASE(
   CHECK(working_directions(bad) == 0);
   CHECK(working_directions(good) == 2);
   CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
+  INFO("a list in DER after one in PEM is not ignored");
+  f.write(f.files.revoked, pem_of(list_with(bad).get()));
+  {
+    openssl_ptr<BIO> file{BIO_new_file(f.files.revoked.c_str(), "ab")};
+    i2d_X509_CRL_bio(file.get(), list_with(good).get());
+  }
+  CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
 }
 
 TEST_CASE("a member takes a list that revokes it, but no revoked certificate") {

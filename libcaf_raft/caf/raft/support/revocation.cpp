@@ -72,8 +72,14 @@ result_of<std::string> read_revocations(const std::string& name) {
   while (openssl_ptr<X509_CRL> x{d2i_X509_CRL(nullptr, &next, end - next)})
     converted += pem_of(x.get());
   ERR_clear_error();
-  if (converted.empty())
-    return read_file(name);
+  if (converted.empty()) {
+    auto text = read_file(name);
+    // The reader of PEM would skip a list in DER, which always has this tag.
+    if (text && text->find(char{V_ASN1_OBJECT}) != text->npos)
+      return cannot_use("a list in " + name
+                        + " is damaged, or the file mixes PEM and DER");
+    return text;
+  }
   if (next != end)
     return cannot_use("the end of the revocation list " + name + " is damaged");
   return converted;
