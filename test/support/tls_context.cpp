@@ -511,6 +511,15 @@ TEST_CASE(
     i2d_X509_CRL_bio(file.get(), list_with(good).get());
   }
   CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
+  INFO("nor is a list in another encoding");
+  auto plain = pem_of(list_with(bad).get());
+  std::string wide = "\xff\xfe";
+  for (auto x : plain)
+    wide += {x, '\0'};
+  for (auto& x : {wide, plain + wide, wide + plain}) {
+    f.write(f.files.revoked, x);
+    CHECK(!tls_context::open(f.files, tls_purpose::members) == (x != wide));
+  }
 }
 
 TEST_CASE("a member takes a list that revokes it, but no revoked certificate") {

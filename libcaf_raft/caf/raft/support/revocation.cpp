@@ -59,6 +59,13 @@ bool knows_issuer(SSL_CTX* context, const X509_NAME* issuer) {
   return result;
 }
 
+/// The reader of PEM would skip the lists that are in another format or encoding.
+bool mixes_formats(std::string_view file) {
+  using namespace std::literals;
+  auto has = [file](auto x) { return file.find(x) != file.npos; };
+  return has(char{V_ASN1_OBJECT}) || (has("BEGIN"sv) && has("B\0E\0G\0I\0N"sv));
+}
+
 } // namespace
 
 result_of<std::string> read_revocations(const std::string& name) {
@@ -72,14 +79,11 @@ result_of<std::string> read_revocations(const std::string& name) {
   while (openssl_ptr<X509_CRL> x{d2i_X509_CRL(nullptr, &next, end - next)})
     converted += pem_of(x.get());
   ERR_clear_error();
-  if (converted.empty()) {
-    auto text = read_file(name);
-    // The reader of PEM would skip a list in DER, which always has this tag.
-    if (text && text->find(char{V_ASN1_OBJECT}) != text->npos)
-      return cannot_use("a list in " + name
-                        + " is damaged, or the file mixes PEM and DER");
-    return text;
-  }
+  if (converted.empty() && mixes_formats(*raw))
+    return cannot_use("the revocation list " + name
+                      + " is damaged, or mixes PEM, DER or UTF-16");
+  if (converted.empty())
+    return read_file(name);
   if (next != end)
     return cannot_use("the end of the revocation list " + name + " is damaged");
   return converted;
