@@ -234,6 +234,17 @@ TEST_CASE("a monostate does not shift the bounds of later records") {
   CHECK(read == written);
 }
 
+TEST_CASE("an enum of char fits, whichever sign the processor gives to char") {
+  enum class side : char {};
+  for (int64_t written : {-1, 255}) {
+    auto encoded = to_fields(written);
+    field_reader in{encoded};
+    side read{};
+    in(read);
+    CHECK_FALSE(in.has_narrowed());
+  }
+}
+
 TEST_CASE("an application can write the elements of a map itself") {
   prices x{{{1, 20}, {-3, 40}}};
   auto stored = first_release_fields(x);

@@ -275,8 +275,7 @@ private:
     if (!word(from))
       return;
     x = static_cast<T>(from);
-    // These have a sign on some processors only.
-    if constexpr (!std::is_same_v<T, char> && !std::is_same_v<T, wchar_t>)
+    if constexpr (detail::has_portable_sign<T>())
       has_narrowed_ = has_narrowed_ || static_cast<uint64_t>(x) != from;
   }
 

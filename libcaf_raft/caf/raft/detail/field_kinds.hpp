@@ -53,6 +53,15 @@ concept steady_time
 template <class T>
 concept tuple_like = is_a<T, std::pair> || is_a<T, std::tuple>;
 
+/// `char` and `wchar_t` have a sign on some processors only.
+template <class T>
+constexpr bool has_portable_sign() {
+  if constexpr (std::is_enum_v<T>)
+    return has_portable_sign<std::underlying_type_t<T>>();
+  else
+    return !std::is_same_v<T, char> && !std::is_same_v<T, wchar_t>;
+}
+
 /// For example `std::deque`.
 template <class T>
 concept sequence = requires(T& x) {
