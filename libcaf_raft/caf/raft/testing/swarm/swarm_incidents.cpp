@@ -122,7 +122,7 @@ public:
            fmt::format("member {} is not readmitted", follower_.value));
     if (leaves != follower_ && coin())
       demand([this] { return members().voters == before_.voters; },
-             "a readmitted voter has not just got its vote back");
+             "a readmitted voter has not got its vote back");
     make(change{.kind = change_kind::remove, .members = {{absent, {}}}});
     demand([this] { return members().voters == before_.voters; },
            "the voters are not those from before a plan that was given up");
