@@ -1509,6 +1509,20 @@ TEST_CASE_FIXTURE(with_group,
   CHECK(*use(1, "a", total{}) == 2);
 }
 
+TEST_CASE_FIXTURE(with_group,
+                  "a node that is being retired says how to recover there") {
+  lead_catalog_at_node_5();
+  crash({2, 3});
+  sim.run_for(10s);
+  call(5, in_catalog::retire_node{server_id{1}}).value();
+  for (auto dry_run : {true, false})
+    check_refused(call(1, in_catalog::recover_here{"a", dry_run}),
+                  errc::rejected, "retire 1 --cancel");
+  call(5, in_catalog::retire_node{server_id{1}, true}).value();
+  call(1, in_catalog::recover_here{"a"}).value();
+  CHECK(*use(1, "a", total{}) == 1);
+}
+
 TEST_CASE("a state that cannot be loaded replaces no group") {
   scratch_directory home;
   with_ailing_node it;

@@ -123,6 +123,13 @@ failure no_member_here(const record& x) {
                 fmt::join(nodes, ", "))};
 }
 
+failure is_retiring(server_id node) {
+  return {errc::rejected,
+          fmt::format("this node is being retired. Run kvctl catalog retire {} "
+                      "--cancel, recover the group, and retire the node again",
+                      node.value)};
+}
+
 result_of<done> check_source(const status& own) {
   if (reaches_leader(own))
     return failure{errc::rejected, "the group has a leader"};
@@ -206,6 +213,9 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   ok = check_source(*own);
   if (!ok)
     co_return ok.error();
+  // The catalog would refuse the group, but only after the copy, and in no dry run.
+  if (catalog_.state.node_at(own->id).is_retiring)
+    co_return is_retiring(own->id);
   auto copy = std::make_shared<copied_member>(self);
   copy->cluster = own->cluster;
   copy->kept.group = x.id;
