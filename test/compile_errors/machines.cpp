@@ -1,6 +1,7 @@
 // Classes that are not valid state machines. Each must cause one error with the
 // text above it; test/compile_errors.cmake compiles this file and checks that.
 
+#include "caf/raft/admin/json_codec.hpp"
 #include "caf/raft/next_version.hpp"
 #include "caf/raft/outbox.hpp"
 #include "caf/raft/timers.hpp"
@@ -357,6 +358,9 @@ bytes unknown_command() {
 bytes unknown_query() {
   return typed_machine<plain>::encode_query(add{});
 }
+
+// error: JSON has only one null
+admin::json_codec<std::optional<std::monostate>> two_nulls;
 
 } // namespace
 

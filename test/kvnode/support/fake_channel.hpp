@@ -102,8 +102,9 @@ public:
     end = grpc_code::ok;
   }
 
-  void begin_stream(std::string_view) override {
+  void begin_stream(std::string_view type) override {
     status = 200;
+    content_type = type;
   }
 
   void send(std::string_view first, std::string_view rest) override {
@@ -167,6 +168,7 @@ public:
   // Set by the call.
   std::vector<group_request> requests;
   unsigned status = 0;
+  std::string content_type;
   std::vector<std::string> sent;
   std::optional<grpc_code> end;
   std::string end_text;

@@ -73,6 +73,12 @@ TEST_CASE_FIXTURE(events_fixture, "each revision is one event") {
        "\n\n");
 }
 
+// Without a charset, Python's requests decodes text as Latin-1.
+TEST_CASE_FIXTURE(events_fixture, "a stream names its charset") {
+  REQUIRE(get("prefix=a") == 200);
+  CHECK(stream->channel.content_type == "text/event-stream; charset=utf-8");
+}
+
 TEST_CASE_FIXTURE(events_fixture, "a stream resumes after Last-Event-ID") {
   put("a");
   put("a");
