@@ -532,19 +532,22 @@ TEST_CASE_FIXTURE(
               + std::string(100, 'x');
   receive(over + over);
   take();
+  // The second request waits, and counts as input.
+  REQUIRE(asked.size() == 1);
   CHECK(all.pending_bytes.load() == 200);
-  // This answer has to wait for the first one.
   raft::outcome refused;
   refused.code = raft::errc::overloaded;
-  session.calls().on(asked[1].id, refused);
-  CHECK(take().empty());
+  session.calls().on(asked[0].id, refused);
+  CHECK(is(take(), 429));
+  REQUIRE(asked.size() == 2);
   CHECK(all.pending_bytes.load() == 100);
   answer found;
   found.kind = answer::kind_t::found;
   found.version = version_t{2};
-  reply(0, found);
+  reply(1, found);
   take();
-  CHECK(asked.size() == 3);
+  REQUIRE(asked.size() == 3);
+  CHECK(all.pending_bytes.load() == 100);
   reply(2);
   take();
   CHECK(all.pending_bytes.load() == 0);

@@ -36,6 +36,17 @@ TEST_CASE_FIXTURE(http_fixture, "a member that does not exist is not found") {
            409));
 }
 
+TEST_CASE_FIXTURE(http_fixture,
+                  "no pipelined write overtakes one that takes two steps") {
+  auto http = connect();
+  CHECK(is(http.ask(request("PUT", "/kv/a", "old")), 204));
+  http.send(request("DELETE", "/kv/a", "", "If-Match: \"8\", \"1\"\r\n")
+            + request("PUT", "/kv/a", "new", "If-None-Match: *\r\n"));
+  CHECK(is(http.answer(), 204));
+  CHECK(is(http.answer(), 204));
+  CHECK(body(http.ask(request("GET", "/kv/a"))) == "new");
+}
+
 TEST_CASE_FIXTURE(http_fixture, "If-Match accepts one of several versions") {
   auto http = connect();
   auto over = [&](std::string_view method, std::string_view tags) {

@@ -38,8 +38,8 @@ struct plan {
   std::function<std::unique_ptr<call>(call_channel&)> open{};
   /// Later requests of the connection must see its effects.
   bool may_write = false;
-  /// No pipelined request of HTTP/1.1 is served beside it. A group keeps commands in
-  /// order by itself, but other threads do not.
+  /// No pipelined request of HTTP/1.1 is served beside it. Only a change that sends its
+  /// one command at once can do without this: the group keeps commands in order.
   bool runs_alone = false;
   /// It is refused while unread answers take too much memory.
   bool may_be_large = false;
@@ -77,11 +77,11 @@ plan plan_read(Serve serve) {
   return result;
 }
 
-/// The same for a request that may change something.
+/// The same for a request that may change something, in any number of steps.
 template <class Serve>
 plan plan_change(Serve serve) {
   auto result = plan_read(std::move(serve));
-  result.may_write = true;
+  result.may_write = result.runs_alone = true;
   return result;
 }
 
