@@ -511,14 +511,49 @@ TEST_CASE(
     i2d_X509_CRL_bio(file.get(), list_with(good).get());
   }
   CHECK_FALSE(tls_context::open(f.files, tls_purpose::members));
-  INFO("nor is a list in another encoding");
-  auto plain = pem_of(list_with(bad).get());
-  std::string wide = "\xff\xfe";
-  for (auto x : plain)
-    wide += {x, '\0'};
-  for (auto& x : {wide, plain + wide, wide + plain}) {
-    f.write(f.files.revoked, x);
-    CHECK(!tls_context::open(f.files, tls_purpose::members) == (x != wide));
+}
+
+TEST_CASE("no list of a file is skipped, however it was saved") {
+  stored_certificates f;
+  auto bad = f.authority.certificate(3);
+  f.write(f.authority.certificate(1));
+  f.files.revoked = f.directory + "/a.crl";
+  auto ways_to_save = [](X509_CRL* list) {
+    auto plain = pem_of(list);
+    auto spread = [&](std::string result, size_t before, size_t after) {
+      for (auto x : plain + "\n")
+        result.append(before, '\0').append(1, x).append(after, '\0');
+      return result;
+    };
+    unsigned char* der = nullptr;
+    auto size = i2d_X509_CRL(list, &der);
+    std::string binary{der, der + size};
+    OPENSSL_free(der);
+    using namespace std::literals;
+    return std::vector{
+      plain, plain + "\n", "\xef\xbb\xbf" + plain, binary,
+      spread("\xff\xfe", 0, 1), spread("\xfe\xff", 1, 0),
+      // A comment in Chinese, with the byte of DER's object identifiers.
+      spread("\xff\xfe\x06\x74\n\0"s, 0, 1),
+      // Only the ways above have to be accepted.
+      spread("\xff\xfe\0\0"s, 0, 3), " " + plain};
+  };
+  auto other = ways_to_save(list_with(f.authority.certificate(4)).get());
+  auto wanted = ways_to_save(list_with(bad).get());
+  auto revoked = f.authority.context(bad);
+  auto accepts = [&](const std::string& content) {
+    f.write(f.files.revoked, content);
+    auto own = tls_context::open(f.files, tls_purpose::members);
+    CHECK_FALSE((own && shake_hands(**own, *revoked)));
+    return static_cast<bool>(own);
+  };
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    CAPTURE(i);
+    CHECK(accepts(wanted[i]) == (i < 7));
+    for (auto& x : other) {
+      accepts(x + wanted[i]);
+      accepts(wanted[i] + x);
+    }
   }
 }
 

@@ -59,11 +59,24 @@ bool knows_issuer(SSL_CTX* context, const X509_NAME* issuer) {
   return result;
 }
 
-/// The reader of PEM would skip the lists that are in another format or encoding.
-bool mixes_formats(std::string_view file) {
-  using namespace std::literals;
-  auto has = [file](auto x) { return file.find(x) != file.npos; };
-  return has(char{V_ASN1_OBJECT}) || (has("BEGIN"sv) && has("B\0E\0G\0I\0N"sv));
+/// Counts the first and the last lines of lists in PEM, in any encoding. OpenSSL skips
+/// whatever it does not recognize, so this tells how many lists it has to find.
+size_t count_borders(std::string text) {
+  constexpr std::string_view border = "X509 CRL--";
+  std::erase(text, '\0');
+  size_t result = 0;
+  for (auto i = text.find(border); i != text.npos; i = text.find(border, i + 1))
+    ++result;
+  return result;
+}
+
+/// Looks for a short sequence that begins with an object identifier, as every list has.
+bool has_der(std::string_view file) {
+  for (size_t i = 2; i < file.size(); ++i)
+    if (file[i] == V_ASN1_OBJECT && file[i - 1] != 0
+        && file[i - 2] == (V_ASN1_SEQUENCE | V_ASN1_CONSTRUCTED))
+      return true;
+  return false;
 }
 
 } // namespace
@@ -79,11 +92,13 @@ result_of<std::string> read_revocations(const std::string& name) {
   while (openssl_ptr<X509_CRL> x{d2i_X509_CRL(nullptr, &next, end - next)})
     converted += pem_of(x.get());
   ERR_clear_error();
-  if (converted.empty() && mixes_formats(*raw))
-    return cannot_use("the revocation list " + name
-                      + " is damaged, or mixes PEM, DER or UTF-16");
-  if (converted.empty())
-    return read_file(name);
+  if (converted.empty()) {
+    auto text = read_file(name);
+    if (text && (has_der(*raw) || count_borders(*raw) != count_borders(*text)))
+      return cannot_use("the revocation list " + name
+                        + " is damaged, or mixes PEM, DER or encodings");
+    return text;
+  }
   if (next != end)
     return cannot_use("the end of the revocation list " + name + " is damaged");
   return converted;
@@ -96,22 +111,26 @@ result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem,
                       "authority whose certificates it revokes");
   openssl_ptr<BIO> from{
     BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))};
-  auto has_any = false;
+  size_t count = 0;
   auto has_effect = false;
   while (openssl_ptr<X509_CRL> x{
     PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr)}) {
     if (X509_STORE_add_crl(SSL_CTX_get_cert_store(to), x.get()) != 1)
       return cannot_use("cannot use the revocation list: " + openssl_error());
-    has_any = true;
+    ++count;
     const auto* issuer = X509_CRL_get_issuer(x.get());
     has_effect = has_effect || knows_issuer(to, issuer)
                  || (before != nullptr && knows_issuer(before, issuer));
   }
   auto at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
-  if (!has_any || !at_end)
+  if (count == 0 || !at_end)
     return cannot_use(
       "the revocation list is damaged, or neither in PEM nor in DER");
+  if (count_borders(pem) != 2 * count)
+    return cannot_use("one of the revocation lists is damaged, indented, or in "
+                      "another encoding. "
+                      "Save them as plain ASCII before you join them");
   if (!has_effect)
     return cannot_use("the revocation list is of another authority. If that is "
                       "below the trusted one, add it to the file of that");
