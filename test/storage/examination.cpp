@@ -559,5 +559,9 @@ TEST_CASE("an interrupted recovery leaves the old data or the new") {
     CHECK(fs::exists(dir / "2.types") == is_new);
     CHECK(fs::exists(dir / (is_new ? "before-recovery-1/journal" : "journal")));
     CHECK(!fs::exists(dir / fresh));
+    // As if the removal of the empty folders had failed.
+    if (is_new)
+      fs::create_directories(dir / (fresh + "former"));
+    CHECK_FALSE(is_half_installed(dir.path()));
   }
 }

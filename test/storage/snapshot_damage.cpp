@@ -7,6 +7,9 @@
 
 #include <doctest/doctest.h>
 
+#include <sys/fsuid.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -151,6 +154,22 @@ TEST_CASE("a flipped bit of a snapshot never returns wrong data") {
   CHECK(count(result, 'w') == 0);
   CHECK(count(result, 'h') == 0);
   CHECK(count(result, 'r') > bits.size() / 4);
+}
+
+TEST_CASE("a snapshot that the process may not open is not called damaged") {
+  sample original;
+  fs::permissions(original.dir.path(), fs::perms::all);
+  fs::permissions(original.dir / "snapshots", fs::perms::all);
+  fs::permissions(original.path, fs::perms::none);
+  // Root may open any file. For other users, these calls do nothing.
+  constexpr uid_t nobody = 65534;
+  setfsuid(nobody);
+  auto store = open_snapshot_files(original.dir.path(), plain_codec());
+  setfsuid(geteuid());
+  // That user may not even reach the directory.
+  auto why = store ? (*store)->newest(group).error() : store.error();
+  CHECK(why.text.find("Permission denied") != std::string::npos);
+  CHECK(why.cause == failure_cause::other);
 }
 
 TEST_CASE("the error for a damaged snapshot says what to do") {

@@ -77,23 +77,27 @@ bool ends_with_gap(const listing& xs) {
   return !xs.gaps.empty() && xs.gaps.back().index >= xs.segments.back().index;
 }
 
-/// Gives the entries of a segment up to any damage, while `each` returns true.
+/// As `open_file::read`.
 /// @param is_last In other segments, a bad sector counts as damage. In the last one it
 ///                throws, since it would pass for the end of the archive.
+bool read_part(open_file& from, std::span<std::byte> to, bool is_last) {
+  try {
+    return from.read(to);
+  } catch (const std::system_error& x) {
+    if (is_last || x.code() != std::errc::io_error)
+      throw;
+    return false;
+  }
+}
+
+/// Gives the entries of a segment up to any damage, while `each` returns true.
+/// @param is_last As for `read_part`.
 /// @returns What follows the blocks that it has given completely.
 template <class F>
 unread_end read_segment(const file& segment, raft::cluster_id cluster,
                         bool is_last, F each) {
   open_file from{segment.path, O_RDONLY};
-  auto read = [&](std::span<std::byte> to) {
-    try {
-      return from.read(to);
-    } catch (const std::system_error& x) {
-      if (is_last || x.code() != std::errc::io_error)
-        throw;
-      return false;
-    }
-  };
+  auto read = [&](auto&& to) { return read_part(from, to, is_last); };
   auto index = segment.index;
   unread_end result{segment.path, index, segment.size};
   block_header head{};
@@ -120,7 +124,7 @@ unread_end read_segment(const file& segment, raft::cluster_id cluster,
 /// Returns the first entry of the last block that begins within the `unread` bytes at the end
 /// of a segment; zero if there is none.
 raft::index_t last_block_in_end(const file& segment, raft::cluster_id cluster,
-                                uint64_t unread) {
+                                uint64_t unread, bool is_last) {
   open_file from{segment.path, O_RDONLY};
   raft::index_t result;
   raft::bytes piece;
@@ -132,7 +136,7 @@ raft::index_t last_block_in_end(const file& segment, raft::cluster_id cluster,
   // Only up to the listed size: a running member may have appended since.
   for (uint64_t done = 0; unread > 0 && done < segment.size;) {
     piece.resize(std::min(piece_size, segment.size - done));
-    if (!from.read(piece))
+    if (!read_part(from, piece, is_last))
       break;
     for (size_t i = 0; i + step <= piece.size(); i += step) {
       std::memmove(window, window + step, sizeof(head) - step);
@@ -374,43 +378,43 @@ std::optional<unread_end> unreplaced_end(const listing& of,
 
 bool has_entries_after_damage(const listing& of, raft::cluster_id cluster) {
   auto later = of.after_damage;
+  // The writer answers a bad sector with a gap.
   if (auto unread = end_of_last_segment(of, cluster).bytes; unread > 0)
-    try {
-      later = std::max(later,
-                       last_block_in_end(of.segments.back(), cluster, unread));
-    } catch (const std::system_error& x) {
-      // The writer has answered a bad sector with that gap.
-      if (!ends_with_gap(of) || x.code() != std::errc::io_error)
-        throw;
-    }
+    later = std::max(later, last_block_in_end(of.segments.back(), cluster,
+                                              unread, !ends_with_gap(of)));
   auto in_base = of.bases.empty() ? raft::index_t{} : of.bases.back().index;
   return later > in_base && later > last_index(of, cluster);
 }
 
 listing without_covered_segments(listing xs, raft::cluster_id cluster) {
   raft::index_t reached;
-  auto is_covered = [&](const file& x) {
-    try {
-      auto last = x.index - 1;
-      auto end = read_segment(x, cluster, true, [&](auto& found, auto) {
-        last = found.index();
-        return true;
-      });
-      reached = std::max(reached, last);
-      if (end.bytes > 0) {
-        xs.unread_ends.push_back(end);
-        xs.after_damage = std::max(xs.after_damage,
-                                   last_block_in_end(x, cluster, end.bytes));
-      }
-      return last < reached;
-    } catch (const std::runtime_error&) {
-      // The reader that needs this segment reports the error.
-      return false;
+  auto is_covered = [&](const file& x, bool is_last) {
+    auto last = x.index - 1;
+    auto end = read_segment(x, cluster, is_last, [&](auto& found, auto) {
+      last = found.index();
+      return true;
+    });
+    reached = std::max(reached, last);
+    if (end.bytes > 0) {
+      xs.unread_ends.push_back(end);
+      xs.after_damage = std::max(
+        xs.after_damage, last_block_in_end(x, cluster, end.bytes, is_last));
     }
+    return last < reached;
   };
-  for (auto& x : std::exchange(xs.segments, {}))
-    if (!is_covered(x))
-      xs.segments.push_back(std::move(x));
+  auto is_open = !xs.segments.empty() && !ends_with_gap(xs);
+  auto all = std::exchange(xs.segments, {});
+  for (auto& x : all) {
+    try {
+      if (is_covered(x, is_open && &x == &all.back()))
+        continue;
+    } catch (const std::system_error& why) {
+      // A running member removes the oldest files. A reader that needs one reports that.
+      if (why.code() != std::errc::no_such_file_or_directory)
+        throw;
+    }
+    xs.segments.push_back(std::move(x));
+  }
   return xs;
 }
 

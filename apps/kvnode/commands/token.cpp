@@ -11,12 +11,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <system_error>
 #include <tuple>
 
@@ -31,14 +28,6 @@ struct token_options {
   std::string hash;
   std::string file;
 };
-
-/// Returns true if a file is UTF-16. A line of ASCII would make it unreadable.
-bool is_utf16(const std::string& name) {
-  std::ifstream from{name};
-  std::istreambuf_iterator<char> first{from};
-  std::istreambuf_iterator<char> last;
-  return std::find(first, last, '\0') != last;
-}
 
 /// @returns The error, or zero.
 int write_and_flush(int fd, std::string_view text) {
@@ -79,17 +68,21 @@ void append_durably(const std::string& name, std::string_view text) {
 /// Appends a line to a file of tokens, which need not exist.
 void add_line(const std::string& file, std::string line) {
   // Reading a pipe or a terminal would wait for input.
-  if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored))
+  if (!std::filesystem::is_regular_file(file))
     return append_durably(file, line);
-  if (is_utf16(file))
+  auto saved = raft::read_bytes(file);
+  if (!saved)
+    throw std::runtime_error{saved.error().text};
+  // A line of ASCII would make it unreadable.
+  if (saved->find('\0') != saved->npos)
     throw std::runtime_error{file + " is UTF-16. Save it as UTF-8 before"};
-  if (auto text = raft::read_file(file)) {
+  if (auto text = raft::plain_text(*saved); !text.empty()) {
     // Members would not take the new token. And with a line end, a line that is
     // cut off could become valid.
-    if (auto known = parse_tokens(*text); !known)
+    if (auto known = parse_tokens(text); !known)
       throw std::runtime_error{fmt::format("{}, {}", file, known.error().text)};
     // Some editors save the last line without its end.
-    if (!text->ends_with('\n'))
+    if (!text.ends_with('\n'))
       line.insert(0, "\n");
   }
   append_durably(file, line);

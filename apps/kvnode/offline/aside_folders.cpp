@@ -29,9 +29,11 @@ bool is_of_repair(const std::filesystem::path& folder) {
 std::vector<std::string> folders_in(const std::string& directory,
                                     const std::vector<std::string>& used) {
   std::vector<std::string> result;
+  if (!std::filesystem::is_directory(directory))
+    return result;
   std::error_code ignored;
-  for (auto& x : std::filesystem::directory_iterator{directory, ignored})
-    if ((is_of_repair(x) || is_of_recovery(x)) && x.is_directory(ignored)
+  for (auto& x : std::filesystem::directory_iterator{directory})
+    if ((is_of_repair(x) || is_of_recovery(x)) && x.is_directory()
         && std::ranges::none_of(used, [&](auto& y) {
              return std::filesystem::equivalent(x.path(), y, ignored);
            }))

@@ -19,6 +19,7 @@ namespace raft = caf::raft;
 std::filesystem::path home_of(const std::string& directory);
 
 /// Returns the folders of these directories that are not among them.
+/// @throws std::system_error rather than leaving out a folder.
 std::vector<std::string>
 unused_folders(const std::vector<std::string>& directories);
 

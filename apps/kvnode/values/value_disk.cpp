@@ -107,7 +107,7 @@ public:
       path_(std::move(path)),
       file_(fd),
       cuts_(std::move(cuts)),
-      first_size_(real_file::size()),
+      first_size_(size_if_known().value_or(0)),
       least_size_(first_size_) {
     // Clients seldom read the neighbors of a value with it.
     if (cuts_)
@@ -119,9 +119,10 @@ public:
   }
 
   uint64_t size() const override {
-    struct stat info {};
-    return fstat(file_.fd, &info) == 0 ? static_cast<uint64_t>(info.st_size)
-                                       : 0;
+    auto result = size_if_known();
+    if (!result && file_.fd >= 0)
+      throw_errno("cannot get the size of " + path_);
+    return result.value_or(0);
   }
 
   bool read(uint64_t offset, std::span<std::byte> to,
@@ -205,6 +206,13 @@ private:
     // nop
   }
 
+  std::optional<uint64_t> size_if_known() const {
+    struct stat info {};
+    if (fstat(file_.fd, &info) != 0)
+      return std::nullopt;
+    return static_cast<uint64_t>(info.st_size);
+  }
+
   bool was_put_back() const {
     std::unique_lock guard{damage_mutex_};
     auto [offset, value] = last_damage_;
@@ -214,14 +222,14 @@ private:
     real_file named{number, path_, ::open(path_.c_str(), O_RDONLY | O_CLOEXEC),
                     nullptr};
     raft::bytes content(value.size);
-    return named.size() == first_size_
+    return named.first_size_ == first_size_
            && named.read(offset, content, source::any)
            && is_intact(value, content);
   }
 
   void look_for_cut() const {
     uint64_t least = least_size_;
-    if (auto found = cuts_ ? size() : least;
+    if (auto found = cuts_ ? size_if_known().value_or(least) : least;
         found < least && least_size_.compare_exchange_strong(least, found)) {
       is_cut_ = true;
       ++*cuts_;

@@ -226,6 +226,37 @@ TEST_CASE_FIXTURE(archived_member, "an unreadable segment fails a restore") {
   }
 }
 
+TEST_CASE_FIXTURE(archived_member,
+                  "an error of one read hides no entries of a segment") {
+  put_each("a");
+  restart();
+  put_each("b");
+  auto listed = files();
+  REQUIRE(listed.segments.size() == 2);
+  auto examine = [&] {
+    return archive::without_covered_segments(listed, cluster);
+  };
+  // Reading this file fails as a bad sector does.
+  const fs::path bad_sector = "/proc/self/mem";
+  SUBCASE("an error that may pass") {
+    listed.segments[0].path = home.path;
+    CHECK_THROWS_AS(examine(), std::system_error);
+  }
+  SUBCASE("a bad sector in the last segment") {
+    listed.segments[1].path = bad_sector;
+    CHECK_THROWS_AS(examine(), std::system_error);
+  }
+  SUBCASE("a bad sector in an earlier one, which may be longer") {
+    listed.segments[0].path = bad_sector;
+    listed.segments[0].size *= 9;
+    CHECK(archive::unreplaced_end(examine(), cluster));
+  }
+  SUBCASE("a segment that has expired") {
+    fs::remove(listed.segments[0].path);
+    CHECK(archive::last_index(examine(), cluster) == last());
+  }
+}
+
 TEST_CASE_FIXTURE(archived_member, "a gap is logged and never crossed") {
   put_each("a");
   put("b");

@@ -143,6 +143,11 @@ TEST_CASE("certs makes certificates that members accept, and renews them") {
   CHECK_THROWS(run(args));
 }
 
+TEST_CASE("token adds nothing to a file that it cannot read") {
+  CHECK_THROWS_WITH(run({"token", "a", "--add", "/proc/self/mem"}),
+                    doctest::Contains{"cannot read"});
+}
+
 TEST_CASE("token prints a token and its line, or adds the line to a file") {
   auto text = run({"token", "billing", "--role", "write", "--prefix", " a/ "});
   auto end = text.find('\n');

@@ -43,6 +43,8 @@ public:
     if (fs::exists(path_ + "/LOCK")) {
       lock_ = storage::file::open(path_ + "/LOCK", O_RDONLY);
       is_free = flock(lock_.descriptor(), LOCK_SH | LOCK_NB) == 0;
+      if (auto code = errno; !is_free && code != EWOULDBLOCK)
+        throw storage::storage_error::from_errno(code, "cannot lock it");
     }
     if (!is_free || storage::is_open_elsewhere(path_))
       throw storage::unusable("it is in use: stop its member first");

@@ -228,7 +228,10 @@ std::string install_unfinished_cluster(const std::string& directory) {
 }
 
 bool is_half_installed(const std::string& directory) {
-  return fs::exists(former_data_in(directory));
+  auto former = former_data_in(directory);
+  // If only the empty folders are left, all is in place.
+  return fs::exists(former)
+         && (fs::exists(former.parent_path() / "log") || !fs::is_empty(former));
 }
 
 std::string settle_unfinished_cluster(const std::string& directory) {

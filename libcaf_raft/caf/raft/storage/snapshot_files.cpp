@@ -311,7 +311,9 @@ private:
         throw damage("its content does not match its name");
       known.newest = std::move(found);
     } catch (const storage_error& x) {
-      known.damage = bad_snapshot(path, x.why().text);
+      auto is_of_process = x.code() == EMFILE || x.code() == ENFILE
+                           || x.code() == ENOMEM || x.code() == EACCES;
+      known.damage = is_of_process ? x.why() : bad_snapshot(path, x.why().text);
     }
     if (known.newest)
       refuse_foreign(path, known.newest->record(), owner());
