@@ -85,7 +85,8 @@ private:
     if (x.name == "compacted")
       end = {outcome::invalid,
              fmt::format("the changes from revision {} on are not kept any "
-                         "more. List the keys, and watch again",
+                         "more. Get the revision with `echo {{}} | kvctl txn`, "
+                         "list the keys, and watch --from the next revision",
                          query_.from)};
     return !end;
   }
