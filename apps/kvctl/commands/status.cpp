@@ -49,8 +49,8 @@ show_all(const options& opts, const environment& env, const report_kind& kind,
             "the endpoints belong to different clusters or groups, "
             "each with its own data. kvctl status names them"};
   if (std::none_of(members.begin(), members.end(), &has_status))
-    return without_status(members, fmt::format("no endpoint answered. {}",
-                                               name_members));
+    return without_status(
+      members, fmt::format("no endpoint has told its state. {}", name_members));
   return result;
 }
 

@@ -21,10 +21,10 @@ namespace {
 
 // -- the parts of a member ----------------------------------------------------
 
-/// Asks the endpoints without a probe: they have answered before.
-std::vector<reply> ask_reached(const std::vector<endpoint>& to,
-                               const request& asked, const options& opts,
-                               const environment& env) {
+/// Asks the endpoints without a probe: a slow member may be what the report is about.
+std::vector<reply> ask_patiently(const std::vector<endpoint>& to,
+                                 const request& asked, const options& opts,
+                                 const environment& env) {
   auto limit = std::min(busy_limit, opts.timeout);
   return env.send_to_all(to, asked,
                          {std::min(limit, status_limit), limit, limit});
@@ -60,10 +60,10 @@ json without_user_data(json status) {
 /// Adds all parts but the status.
 void add_details(std::vector<json>& members, const std::vector<endpoint>& at,
                  const options& opts, const environment& env) {
-  auto explained = ask_reached(at, {.target = "/explain"}, opts, env);
-  auto metrics = ask_reached(at, {.target = "/metrics"}, opts, env);
-  auto own = ask_reached(at, {.method = "POST", .target = "/support"}, opts,
-                         env);
+  auto explained = ask_patiently(at, {.target = "/explain"}, opts, env);
+  auto metrics = ask_patiently(at, {.target = "/metrics"}, opts, env);
+  auto own = ask_patiently(at, {.method = "POST", .target = "/support"}, opts,
+                           env);
   for (size_t i = 0; i < members.size(); ++i) {
     auto& to = members[i];
     if (auto x = body_with(explained[i], "findings"); !x.is_null())
@@ -95,6 +95,11 @@ bool may_follow(const endpoint& announced, const endpoint& told_by) {
          && (!is_on_this_machine(announced) || is_on_this_machine(told_by));
 }
 
+/// Null if the member has none yet.
+json cluster_of(const json& status) {
+  return status.value("cluster_id", json{});
+}
+
 class support_collector {
 public:
   support_collector(const options& opts, const environment& env)
@@ -106,8 +111,12 @@ public:
   /// Returns an object for each member, and for each endpoint without one.
   json run() {
     ask_status(opts_.endpoints);
+    for (const auto& x : reached_)
+      if (auto cluster = cluster_of(x.at("status")); !cluster.is_null())
+        clusters_.insert(std::move(cluster));
     if (auto more = find_others(); !more.empty())
       ask_status(more);
+    note_mixed_clusters();
     if (!reached_.empty())
       add_details(reached_, reached_at_, opts_, env_);
     for (auto id : missing())
@@ -131,10 +140,7 @@ public:
 
 private:
   void ask_status(const std::vector<endpoint>& at) {
-    auto only = opts_;
-    only.endpoints = at;
-    auto replies = send_to_running({.target = "/status"}, busy_limit, only,
-                                   env_);
+    auto replies = ask_patiently(at, {.target = "/status"}, opts_, env_);
     for (size_t i = 0; i < at.size(); ++i) {
       auto status = body_with(replies[i], "role");
       json member{{"id", nullptr},
@@ -146,11 +152,27 @@ private:
         silent_.push_back(std::move(member));
         continue;
       }
+      if (auto its = cluster_of(status);
+          !its.is_null() && !clusters_.empty() && !clusters_.contains(its)) {
+        member["problems"].push_back("status: another cluster answers here");
+        silent_.push_back(std::move(member));
+        continue;
+      }
       member["id"] = status.at("id");
       member["status"] = without_user_data(std::move(status));
       reached_.push_back(std::move(member));
       reached_at_.push_back(at[i]);
     }
+  }
+
+  /// Members are told apart by their ids, so one may stand in for another.
+  void note_mixed_clusters() {
+    if (clusters_.size() > 1)
+      for (auto& x : reached_)
+        x["problems"].push_back(
+          "members may be missing: the endpoints are of several clusters, this "
+          "one of "
+          + cell(cluster_of(x.at("status"))));
   }
 
   /// Returns the members that others know of, but that have not answered.
@@ -169,7 +191,7 @@ private:
     auto wanted = missing();
     if (wanted.empty())
       return {};
-    auto replies = ask_reached(
+    auto replies = ask_patiently(
       reached_at_, {.method = "POST", .target = "/v3/cluster/member/list"},
       opts_, env_);
     for (size_t i = 0; i < replies.size(); ++i)
@@ -213,6 +235,8 @@ private:
   /// The endpoint of each of them.
   std::vector<endpoint> reached_at_;
   std::vector<json> silent_;
+  /// Those of the endpoints that the user has named.
+  std::set<json> clusters_;
   std::map<uint64_t, endpoint> announced_;
   bool was_refused_ = false;
 };

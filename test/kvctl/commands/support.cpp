@@ -24,13 +24,14 @@ struct support_fixture {
     if (auto i = special.find(fmt::format("{} {}", to.port, x.target));
         i != special.end())
       return i->second;
-    if (down.contains(to.port))
+    if (down.contains(to.port) || (x.is_probe && are_slow))
       return not_sent();
     if (x.target == "/status")
       return success(fmt::format(
-        R"({{"id":{},"role":"follower","members":[{{"id":1}},{{"id":2}},{{"id":3}}],)"
+        R"({{"id":{},"cluster_id":"{}","role":"follower",)"
+        R"("members":[{{"id":1}},{{"id":2}},{{"id":3}}],)"
         R"("last_log":{{"index":9,"command":{{"op":"put","key":"private","value":"private"}}}}}})",
-        to.port));
+        to.port, strangers.contains(to.port) ? "b" : "a"));
     if (x.target == "/v3/cluster/member/list")
       return success(
         fmt::format(R"({{"members":[{{"ID":"2","clientURLs":["{}"]}},)"
@@ -71,6 +72,9 @@ struct support_fixture {
   std::vector<std::string> urls{"http://h:2", "http://h:3"};
   std::map<std::string, reply> special;
   std::set<uint16_t> down;
+  /// They are of another cluster.
+  std::set<uint16_t> strangers;
+  bool are_slow = false;
   std::set<std::string> asked;
   std::string printed;
 };
@@ -105,6 +109,23 @@ TEST_CASE_FIXTURE(support_fixture,
            "2 \"h:2\" [\"log and options: this member runs an older release; "
            "get them from its machine\"]\n"
            "3 \"h:3\" [\"status: refused\"]\n");
+}
+
+TEST_CASE_FIXTURE(support_fixture,
+                  "support takes no member of another cluster for ours") {
+  strangers = {2};
+  REQUIRE(run("h:1").code == outcome::done);
+  CHECK(overview()
+        == "1 \"h:1\" []\n3 \"h:3\" []\n"
+           "2 \"h:2\" [\"status: another cluster answers here\"]\n");
+  REQUIRE(run("h:1,h:2").code == outcome::done);
+  CHECK(overview().find("several clusters, this one of b") != printed.npos);
+}
+
+TEST_CASE_FIXTURE(support_fixture, "support waits for slow members") {
+  are_slow = true;
+  REQUIRE(run("h:1,h:2").code == outcome::done);
+  CHECK(overview() == "1 \"h:1\" []\n2 \"h:2\" []\n3 \"h:3\" []\n");
 }
 
 TEST_CASE_FIXTURE(

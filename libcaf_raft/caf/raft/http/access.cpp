@@ -93,7 +93,10 @@ permission check_client(std::string_view token, std::string_view certified_name,
   result.is_too_early = found.is_too_early && result.token == nullptr;
   if (result.is_too_early) {
     result.reason = "this member does not know the user or its session yet";
-    result.refusal = error_answer(503, "catching_up", result.reason);
+    result.refusal
+      = error_answer(503, "catching_up",
+                     fmt::format("{}. Tokens from a file work without a leader",
+                                 result.reason));
   }
   return result;
 }
