@@ -129,15 +129,18 @@ raft::index_t last_block_in_end(const file& segment, raft::cluster_id cluster,
   raft::index_t result;
   raft::bytes piece;
   block_header head{};
-  constexpr uint64_t piece_size = 64 << 10;
+  constexpr uint64_t piece_size = 4096;
   auto* window = reinterpret_cast<std::byte*>(&head);
   // Blocks begin at multiples of this size.
   constexpr size_t step = sizeof(block_header::number);
   // Only up to the listed size: a running member may have appended since.
   for (uint64_t done = 0; unread > 0 && done < segment.size;) {
     piece.resize(std::min(piece_size, segment.size - done));
-    if (!read_part(from, piece, is_last))
-      break;
+    // Intact blocks may follow a bad sector.
+    if (!read_part(from, piece, is_last)) {
+      std::ranges::fill(piece, std::byte{});
+      from.seek(done + piece.size());
+    }
     for (size_t i = 0; i + step <= piece.size(); i += step) {
       std::memmove(window, window + step, sizeof(head) - step);
       std::memcpy(window + sizeof(head) - step, &piece[i], step);
@@ -271,6 +274,11 @@ bool open_file::read(std::span<std::byte> to) {
       fail("read");
   }
   return true;
+}
+
+void open_file::seek(uint64_t offset) {
+  if (::lseek(fd_, static_cast<off_t>(offset), SEEK_SET) < 0)
+    fail("seek in");
 }
 
 void open_file::write(raft::bytes_view from) {
@@ -410,8 +418,11 @@ listing without_covered_segments(listing xs, raft::cluster_id cluster) {
         continue;
     } catch (const std::system_error& why) {
       // A running member removes the oldest files. A reader that needs one reports that.
-      if (why.code() != std::errc::no_such_file_or_directory)
-        throw;
+      if (auto code = why.code().value(); code != ENOENT && code != ESTALE)
+        throw std::runtime_error{
+          fmt::format("{}. If this error lasts, move the file aside to do "
+                      "without its entries",
+                      why.what())};
     }
     xs.segments.push_back(std::move(x));
   }

@@ -75,6 +75,8 @@ public:
   /// @returns False if the file ends first.
   bool read(std::span<std::byte> to);
 
+  void seek(uint64_t offset);
+
   void write(raft::bytes_view from);
 
   void flush();
@@ -132,7 +134,7 @@ bool has_entries_after_damage(const listing& of, raft::cluster_id cluster);
 
 /// Leaves out each segment that ends before an earlier one does, as after two archives were
 /// copied into one. It would hide the rest of that one. Reads all segments.
-/// @throws std::system_error rather than guessing where a segment ends.
+/// @throws std::runtime_error rather than guessing where a segment ends.
 listing without_covered_segments(listing xs, raft::cluster_id cluster);
 
 } // namespace kvnode::archive

@@ -240,11 +240,11 @@ TEST_CASE_FIXTURE(archived_member,
   const fs::path bad_sector = "/proc/self/mem";
   SUBCASE("an error that may pass") {
     listed.segments[0].path = home.path;
-    CHECK_THROWS_AS(examine(), std::system_error);
+    CHECK_THROWS_WITH(examine(), Contains{"move the file aside"});
   }
   SUBCASE("a bad sector in the last segment") {
     listed.segments[1].path = bad_sector;
-    CHECK_THROWS_AS(examine(), std::system_error);
+    CHECK_THROWS_WITH(examine(), Contains{"move the file aside"});
   }
   SUBCASE("a bad sector in an earlier one, which may be longer") {
     listed.segments[0].path = bad_sector;
