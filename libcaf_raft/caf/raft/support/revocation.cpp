@@ -62,7 +62,7 @@ bool knows_issuer(SSL_CTX* context, const X509_NAME* issuer) {
 /// Counts the first and the last lines of lists in PEM, in any encoding. OpenSSL skips
 /// whatever it does not recognize, so this tells how many lists it has to find.
 size_t count_borders(std::string text) {
-  constexpr std::string_view border = "X509 CRL--";
+  constexpr std::string_view border = "CRL--";
   std::erase(text, '\0');
   size_t result = 0;
   for (auto i = text.find(border); i != text.npos; i = text.find(border, i + 1))
