@@ -66,8 +66,8 @@ struct batched_request {
   bytes payload;
   /// As in `submit`.
   timespan time_left{};
-  /// Commands from one source keep their order. Small ones overtake large ones
-  /// from other sources.
+  /// Commands from one source keep their order, except around a change of the leader.
+  /// Small ones overtake large ones from other sources.
   uint64_t source = 0;
   /// As in `submit`.
   read_as::mode mode{};

@@ -86,10 +86,10 @@ const std::string stream_head = "HTTP/1.1 200 OK\r\nContent-Type: a/b\r\n"
 
 TEST_CASE_FIXTURE(calls_fixture,
                   "calls are answered in the order of requests") {
-  post();
-  post();
   post("/read");
-  // The read waits for the writes.
+  post("/read");
+  post();
+  // The write waits for the reads.
   REQUIRE(calls.size() == 2);
   CHECK(calls[0].events == call_events{"{}", "<end>"});
   channel(1).answer(json_answer("2"));
@@ -133,8 +133,8 @@ TEST_CASE_FIXTURE(calls_fixture, "each message of a stream is one chunk") {
 
 TEST_CASE_FIXTURE(calls_fixture, "a stream waits for the answers before it") {
   cfg.max_unread_bytes = 1000;
-  post();
-  post();
+  post("/read");
+  post("/read");
   channel(1).begin_stream("a/b");
   std::string large(1000, 'x');
   channel(1).send(large);

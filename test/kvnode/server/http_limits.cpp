@@ -268,14 +268,14 @@ TEST_CASE_FIXTURE(http_fixture,
   auto http = connect();
   std::string all;
   for (int i = 0; i < 100; ++i)
-    all += request("DELETE", "/kv/a");
+    all += request("GET", "/kv/a");
   http.send(all);
   auto most = http_settings{}.max_open_requests;
   auto held = await_held(most);
   for (auto& x : held)
-    answer(x, {});
+    answer(x, {.kind = kvnode::answer::kind_t::found});
   for (size_t i = 0; i < most; ++i)
-    CHECK(is(http.answer(), 204));
+    CHECK(is(http.answer(), 200));
   await_held(100);
 }
 

@@ -329,9 +329,8 @@ TEST_CASE_FIXTURE(http_fixture,
   auto http = connect();
   http.send(request("DELETE", "/kv/a") + request("DELETE", "/kv/b"));
   http.shut();
-  auto held = await_held(2);
-  answer(held[1], {});
-  answer(held[0], {});
+  answer(await_held(1)[0], {});
+  answer(await_held(2)[1], {});
   CHECK(undated(http.rest())
         == "HTTP/1.1 204 No Content\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n");
   await_connections(0);
@@ -428,7 +427,7 @@ TEST_CASE_FIXTURE(http_fixture, "shutdown answers accepted requests") {
   within.send("PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nabc");
   CHECK(is(idle.ask(request("OPTIONS", "/")), 204));
   waiting.send(request("DELETE", "/kv/a") + request("DELETE", "/kv/b"));
-  auto held = await_held(2);
+  auto held = await_held(1);
   await_connections(3);
   stop();
   CHECK(idle.rest().empty());
@@ -439,10 +438,10 @@ TEST_CASE_FIXTURE(http_fixture, "shutdown answers accepted requests") {
   CHECK(all_taken());
   waiting.send(request("GET", "/health?live"));
   answer(held[0], {});
-  answer(held[1], {});
+  // The second write had not begun.
   CHECK(undated(waiting.rest())
-        == "HTTP/1.1 204 No Content\r\n\r\n"
-           "HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n");
+        == "HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n");
+  CHECK(group().held().size() == 1);
 }
 
 TEST_CASE_FIXTURE(http_fixture,
@@ -485,28 +484,31 @@ TEST_CASE_FIXTURE(http_fixture,
   auto http = connect();
   std::string all;
   for (int i = 0; i < 100; ++i)
-    all += request("DELETE", "/kv/a");
+    all += request("GET", "/kv/a");
   http.send(all);
   auto held = await_held(http_settings{}.max_open_requests);
   stop();
   CHECK(all_taken());
   for (auto& x : held)
-    answer(x, {});
+    answer(x, {.kind = kvnode::answer::kind_t::found});
   // The requests after the answer with `Connection: close` were not processed.
   auto answers = http.rest();
-  std::string_view end = "Connection: close\r\n\r\n";
-  CHECK(answers.find(end) == answers.size() - end.size());
+  auto closing = answers.find("Connection: close\r\n");
+  REQUIRE(closing != answers.npos);
+  CHECK(closing > answers.rfind("HTTP/1.1 "));
   CHECK(group().held().size() == held.size());
 }
 
 TEST_CASE_FIXTURE(http_fixture, "a second finish answers everything at once") {
   group().hold();
-  auto waiting = connect();
-  waiting.send(request("DELETE", "/kv/a") + request("GET", "/kv/a"));
+  auto writer = connect();
+  auto reader = connect();
+  writer.send(request("DELETE", "/kv/a"));
+  reader.send(request("GET", "/kv/a"));
   await_held(2);
   stop();
   stop();
   CHECK(has_ended());
-  CHECK(is(waiting.answer(), 504));
-  CHECK(is(waiting.rest(), 503));
+  CHECK(is(writer.rest(), 504));
+  CHECK(is(reader.rest(), 503));
 }

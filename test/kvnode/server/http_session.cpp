@@ -119,17 +119,16 @@ TEST_CASE_FIXTURE(session_fixture,
                          {{http_method::options, 204}, 1}});
 }
 
-TEST_CASE_FIXTURE(
-  session_fixture,
-  "a pipelined read sees the writes before it, and none after it") {
+TEST_CASE_FIXTURE(session_fixture,
+                  "pipelined reads run side by side, but each write alone") {
   auto write = put("Content-Length: 1\r\n") + "x";
   receive(write + write + get("/kv/a") + get("/kv/b") + write);
   take();
+  REQUIRE(asked.size() == 1);
+  reply(0);
+  CHECK(is(take(), 204));
   REQUIRE(asked.size() == 2);
   reply(1);
-  take();
-  CHECK(asked.size() == 2);
-  reply(0);
   CHECK(is(take(), 204));
   // Both reads, but not the last write.
   REQUIRE(asked.size() == 4);

@@ -338,8 +338,7 @@ plan plan_method(const method& x, const http_request& request,
                         .is_json = true,
                         .needs_leader = needs_leader});
   };
-  // The call may first wait, as for a lock or for the users.
-  result.may_write = result.runs_alone = may_write(x);
+  result.may_write = may_write(x);
   // The answers of these writes may have whole ranges.
   result.may_be_large = !result.may_write || x.json_path == "kv/txn"
                         || x.json_path == "kv/deleterange";

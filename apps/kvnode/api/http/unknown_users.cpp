@@ -101,8 +101,6 @@ plan with_fresh_users(plan todo, const kv_request& x) {
     return todo;
   auto result = todo;
   result.answer.reset();
-  // A write of the same connection would not wait.
-  result.runs_alone = true;
   result.open = [&facts = x.facts, todo = std::move(todo),
                  token = x.token != nullptr ? std::optional{*x.token}
                                             : std::nullopt](call_channel& to) {

@@ -132,7 +132,6 @@ plan plan_for(const application_route& route, const routed_request& x,
       return std::make_unique<patient_call>(to, ask_work{run, true}, work);
     };
   result.may_write = effect == request_effect::changes;
-  result.runs_alone = result.may_write;
   result.may_be_large = true;
   result.kept_bytes = x.request.body.size();
   result.needs_body = true;

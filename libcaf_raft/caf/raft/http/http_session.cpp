@@ -147,12 +147,11 @@ bool http_session::may_be_probe(http_parser::state_t state) const {
   return state != http_parser::state_t::broken && is_probe(parser_.request());
 }
 
-/// Whether a request has to wait for the answers to all earlier ones. A read
-/// sees the writes before it on its connection, and none after it (RFC 9112,
-/// 9.3.2).
+/// Whether a request has to wait for the answers to all earlier ones. Only reads run
+/// side by side (RFC 9112, 9.3.2): a write that a former leader refuses is sent again,
+/// and would end up behind later ones.
 bool http_session::must_wait(const plan& todo) const {
-  return !queue_.empty() && !todo.answer
-         && (todo.may_write != has_changed_ || todo.runs_alone || runs_alone_);
+  return !queue_.empty() && !todo.answer && (todo.may_write || has_changed_);
 }
 
 /// Begins the request that had to wait, if it need not any more.
@@ -280,7 +279,6 @@ void http_session::begin(const http_request& request, plan& todo) {
   auto id = queue_.open(form, todo.kept_bytes);
   if (!todo.answer) {
     has_changed_ = todo.may_write;
-    runs_alone_ = todo.runs_alone;
     return start_call(id, request, todo);
   }
   if (todo.audit)

@@ -118,8 +118,6 @@ private:
   bool holds_request_ = false;
   /// Whether the last request may have changed something.
   bool has_changed_ = false;
-  /// Its `plan::runs_alone`.
-  bool runs_alone_ = false;
   /// A `call` has served this client, so `http_settings::patience` applies.
   bool has_long_calls_ = false;
   /// Received bytes that were not parsed yet.

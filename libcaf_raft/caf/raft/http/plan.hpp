@@ -36,11 +36,8 @@ struct plan {
   /// request, except for the body. It returns null if the replies to its requests are
   /// the only events that it needs.
   std::function<std::unique_ptr<call>(call_channel&)> open{};
-  /// Later requests of the connection must see its effects.
+  /// No pipelined request of HTTP/1.1 is served beside it.
   bool may_write = false;
-  /// No pipelined request of HTTP/1.1 is served beside it. Only a change that sends its
-  /// one command at once can do without this: the group keeps commands in order.
-  bool runs_alone = false;
   /// It is refused while unread answers take too much memory.
   bool may_be_large = false;
   /// The size of a value that the call keeps while it waits for the group.
@@ -77,11 +74,11 @@ plan plan_read(Serve serve) {
   return result;
 }
 
-/// The same for a request that may change something, in any number of steps.
+/// The same for a request that may change something.
 template <class Serve>
 plan plan_change(Serve serve) {
   auto result = plan_read(std::move(serve));
-  result.may_write = result.runs_alone = true;
+  result.may_write = true;
   return result;
 }
 

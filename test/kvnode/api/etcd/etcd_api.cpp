@@ -1,6 +1,5 @@
 #include "kvnode/api/etcd/rpc.hpp"
 #include "kvnode/support/api_fixture.hpp"
-#include "kvnode/support/route_text.hpp"
 
 #include <doctest/doctest.h>
 
@@ -196,11 +195,6 @@ TEST_CASE_FIXTURE(api_fixture, "clients do not repeat a slow MoveLeader") {
   channel->settle();
   CHECK(channel->end == grpc_code::unknown);
   CHECK(channel->end_text.ends_with("leader transfer took too long"));
-}
-
-TEST_CASE_FIXTURE(api_fixture, "a pipelined write waits for a lock before it") {
-  CHECK(route(request_from("POST /v3/lock/lock"), options).runs_alone);
-  CHECK_FALSE(route(request_from("POST /v3/kv/range"), options).runs_alone);
 }
 
 TEST_CASE("an answer invites a repetition only if nothing was done") {
