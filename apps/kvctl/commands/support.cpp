@@ -167,12 +167,16 @@ private:
 
   /// Members are told apart by their ids, so one may stand in for another.
   void note_mixed_clusters() {
-    if (clusters_.size() > 1)
-      for (auto& x : reached_)
+    for (auto& x : reached_)
+      if (auto its = cluster_of(x.at("status"));
+          its.is_null() && !clusters_.empty())
+        x["problems"].push_back(
+          "this member may be missing: the node here has no cluster yet");
+      else if (clusters_.size() > 1)
         x["problems"].push_back(
           "members may be missing: the endpoints are of several clusters, this "
           "one of "
-          + cell(cluster_of(x.at("status"))));
+          + cell(its));
   }
 
   /// Returns the members that others know of, but that have not answered.

@@ -120,6 +120,10 @@ TEST_CASE_FIXTURE(support_fixture,
            "2 \"h:2\" [\"status: another cluster answers here\"]\n");
   REQUIRE(run("h:1,h:2").code == outcome::done);
   CHECK(overview().find("several clusters, this one of b") != printed.npos);
+  special["2 /status"]
+    = success(R"({"id":2,"cluster_id":null,"role":"follower","members":[]})");
+  REQUIRE(run("h:1").code == outcome::done);
+  CHECK(overview().find("has no cluster yet") != printed.npos);
 }
 
 TEST_CASE_FIXTURE(support_fixture, "support waits for slow members") {
