@@ -284,8 +284,9 @@ TEST_CASE_FIXTURE(changed<short_push>,
   // The group is slow but answers every request.
   group().hold();
   auto http = connect();
-  constexpr size_t count = 3000;
-  auto one = request("PUT", "/kv/a", std::string(2000, 'x'));
+  // Together they exceed the buffers of the server and of the kernel.
+  constexpr size_t count = 150;
+  auto one = request("PUT", "/kv/a", std::string(40'000, 'x'));
   elapsed time;
   std::thread sender{[&] {
     for (size_t i = 0; i < count; ++i)
