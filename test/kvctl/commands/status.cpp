@@ -46,10 +46,9 @@ TEST_CASE("the status is shown if any endpoint answers") {
           .starts_with("done|[{\"endpoint\":\"h:1\",\"status\":{\"id\":2,"));
   CHECK(stage{{}}.run({"status", "--json"})
         == "not done|[{\"endpoint\":\"h:1\",\"error\":\"refused\"},"
-           "{\"endpoint\":\"h:2\",\"error\":\"refused\"}]\n|no endpoint has "
-           "told its "
-           "state. Use --endpoints or KVCTL_ENDPOINTS to name running "
-           "members");
+           "{\"endpoint\":\"h:2\",\"error\":\"refused\"}]\n|"
+           "no endpoint has told its state. Use --endpoints or "
+           "KVCTL_ENDPOINTS to name running members");
 }
 
 TEST_CASE("the status notes why a member is unhealthy") {

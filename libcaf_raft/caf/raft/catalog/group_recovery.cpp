@@ -175,6 +175,25 @@ task<result_of<done>> group_restorer::check_minority(record x) {
   co_return done{};
 }
 
+/// Checks that the group needs a recovery, and that this node's member can be its source.
+/// @returns The status of that member.
+task<result_of<status>> group_restorer::check_need(record x,
+                                                   group_actor member) {
+  auto ok = co_await check_minority(x);
+  if (!ok)
+    co_return ok.error();
+  auto own = co_await fetch_status(self, member);
+  if (!own)
+    co_return own;
+  ok = check_source(*own);
+  if (!ok)
+    co_return ok.error();
+  // The catalog would refuse the group, but only after the copy, and in no dry run.
+  if (catalog_.state.node_at(own->id).is_retiring)
+    co_return is_retiring(own->id);
+  co_return own;
+}
+
 /// The copy may have taken so long that the majority has returned, if only for a while.
 /// @param last The end of the member's log before it was copied.
 task<result_of<done>> group_restorer::check_unchanged(record x, index_t last) {
@@ -204,18 +223,9 @@ task<result_of<std::string>> group_restorer::recover(recover_here request) {
   if (members_.find(x.id) == nullptr)
     co_return no_member_here(x);
   group_actor member = members_.find(x.id)->member;
-  ok = co_await check_minority(x);
-  if (!ok)
-    co_return ok.error();
-  auto own = co_await fetch_status(self, member);
+  auto own = co_await check_need(x, member);
   if (!own)
     co_return own.error();
-  ok = check_source(*own);
-  if (!ok)
-    co_return ok.error();
-  // The catalog would refuse the group, but only after the copy, and in no dry run.
-  if (catalog_.state.node_at(own->id).is_retiring)
-    co_return is_retiring(own->id);
   auto copy = std::make_shared<copied_member>(self);
   copy->cluster = own->cluster;
   copy->kept.group = x.id;

@@ -59,6 +59,7 @@ private:
   task<> begin_log();
   task<result_of<done>> publish();
   task<result_of<done>> check_minority(record x);
+  task<result_of<status>> check_need(record x, group_actor member);
   task<result_of<done>> check_unchanged(record x, index_t last);
   task<result_of<done>> rebuild(record x, std::shared_ptr<copied_member> from);
   task<result_of<std::string>> replace(record x, index_t last);
