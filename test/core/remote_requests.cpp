@@ -119,6 +119,16 @@ TEST_CASE("a request that was certainly not done is sent again") {
     }
 }
 
+TEST_CASE_FIXTURE(two_members,
+                  "a request that has met an overloaded member says so") {
+  auto id = add(remote_kind::command);
+  CHECK_FALSE(answer(take(), errc::overloaded, t0));
+  // Its last attempt has too little time to tell.
+  CHECK_FALSE(answer(take(t0 + 100ms), errc::no_leader, t0 + 100ms));
+  all.expire(t0 + 1min);
+  check_end(all, id, errc::overloaded);
+}
+
 TEST_CASE("any other answer ends a request") {
   for (auto code : {errc::none, errc::outcome_unknown, errc::rejected,
                     errc::no_space, errc::too_large}) {

@@ -40,7 +40,7 @@ struct remote_client_fixture : virtual_process {
 
   /// A member tells what it knows of its group.
   void answer(collector<routed_requests>& member, uint64_t term,
-              uint64_t leader, uint64_t cluster = 7) {
+              uint64_t leader, uint64_t cluster = 7, uint64_t group = 1) {
     auto& questions = member.all<routed_requests>();
     REQUIRE(!questions.empty());
     remote_answer view;
@@ -49,6 +49,7 @@ struct remote_client_fixture : virtual_process {
     view.leader = leader;
     view.takes_operations = !are_too_old;
     view.cluster = cluster_id{cluster};
+    view.index = group;
     tell(client, routed_answers{{view}});
   }
 
@@ -107,6 +108,54 @@ TEST_CASE("a remote client stays with the cluster that has answered first") {
   CHECK(got[0].code == errc::no_leader);
   CHECK(got[0].text.find("b:1: belongs to another cluster")
         != std::string::npos);
+}
+
+TEST_CASE("no stranger at an old address makes a remote client give up") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  SUBCASE("it has another group, and no cluster yet") {
+    it.answer(it.second, 0, 0, 0, 2);
+  }
+  SUBCASE("its cluster forms") {
+    it.answer(it.second, 0, 0, 0, 2);
+    it.answer(it.second, 1, 1, 8, 2);
+  }
+  SUBCASE("it has another program") {
+    it.are_too_old = true;
+    it.answer(it.second, 0, 0, 0);
+    it.are_too_old = false;
+  }
+  SUBCASE("it has other tokens") {
+    it.tell(it.client, remote_lost{"b:1"});
+    it.tell(it.client, remote_found{"b:1", {}, "refuses", errc::rejected});
+  }
+  it.tell(it.client, remote_lost{"a:1"});
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  it.tell(it.client, remote_found{"a:1", it.first.as<caf::actor>(), {}});
+  it.answer(it.first, 2, 1);
+  CHECK(asker.all<outcome>().empty());
+  CHECK(it.commands_at(it.first) == 1);
+}
+
+TEST_CASE("a remote client fails at once if all ports refuse it") {
+  remote_client_fixture it;
+  it.answer(it.first, 2, 1);
+  auto command_after_refusal = [&](const std::string& address) {
+    it.tell(it.client, remote_found{address, {}, "refuses", errc::rejected});
+    collector<outcome> asker{it.sys.system()};
+    it.tell(it.client, submit{.payload = to_bytes("x"),
+                              .reply_to = asker.as<client_actor>()});
+    it.run_for(6s);
+    return asker.take<outcome>().at(0);
+  };
+  it.tell(it.client, remote_lost{"a:1"});
+  it.tell(it.client, remote_lost{"b:1"});
+  auto late = command_after_refusal("b:1");
+  CHECK(late.code == errc::no_leader);
+  CHECK(late.text.ends_with("(b:1: refuses)"));
+  CHECK(command_after_refusal("a:1").code == errc::rejected);
 }
 
 TEST_CASE("a remote client uses members with 0.3.0, which name no cluster") {

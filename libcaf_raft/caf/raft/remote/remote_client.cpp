@@ -22,6 +22,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace caf::raft {
@@ -481,11 +482,7 @@ private:
         on_failed_probe(from, x);
       return requests_.seen(address, {}, now(self_));
     }
-    if (from.is_foreign || !belongs_to_us(x.cluster)) {
-      if (!std::exchange(from.is_foreign, true))
-        from.problem = fmt::format(
-          "belongs to another cluster, {}, and this client stays with {}",
-          to_string(x.cluster), to_string(group_.cluster->load()));
+    if (is_stranger(from, x)) {
       from.refusal = errc::none;
       probes_.does_not_lead(address);
       return requests_.seen(address, {}, now(self_));
@@ -520,6 +517,29 @@ private:
       probes_.leads(address);
     versions_ = x.versions.value_or(machine_version_status{});
     answer_questions();
+  }
+
+  /// Returns whether a member is not known to be ours, and notes why. Its group and its
+  /// types then say nothing about this client.
+  bool is_stranger(endpoint& from, const remote_answer& probe) {
+    if (!from.is_foreign && !belongs_to_us(probe.cluster)) {
+      from.is_foreign = true;
+      from.problem = fmt::format(
+        "belongs to another cluster, {}, and this client stays with {}",
+        to_string(probe.cluster), to_string(group_.cluster->load()));
+    }
+    if (from.is_foreign)
+      return true;
+    // A member with 0.3.0 names no cluster either, but is of no use without a leader.
+    if (!knows_cluster() || from.has_answered || probe.cluster
+        || probe.leader != 0)
+      return false;
+    from.problem = "names neither its cluster nor a leader";
+    return true;
+  }
+
+  bool knows_cluster() const {
+    return static_cast<bool>(group_.cluster->load());
   }
 
   /// The first member that names its cluster decides which one is ours.
@@ -647,15 +667,21 @@ private:
   void refuse_if_no_member_fits() {
     const std::pair<const std::string, endpoint>* unfit = nullptr;
     auto may_fit = false;
+    auto may_return = false;
     for (auto& x : endpoints_) {
       // The application has named both groups, so it is unknown which one it means.
       if (x.second.is_given && x.second.has_other_group)
         return refuse_for(x.first, errc::invalid_argument, other_group_text);
       may_fit = may_fit || x.second.problem.empty();
-      if (x.second.refusal != errc::none)
+      if (x.second.refusal == errc::none)
+        may_return = may_return || !x.second.is_foreign;
+      else if (unfit == nullptr || x.second.link)
         unfit = &x;
     }
-    if (unfit != nullptr && !may_fit)
+    if (unfit == nullptr || may_fit)
+      return;
+    // A port that refuses the connection does not tell whether it is of our cluster.
+    if (unfit->second.link || !may_return || !knows_cluster())
       refuse_for(unfit->first, unfit->second.refusal, unfit->second.problem);
   }
 
@@ -683,13 +709,14 @@ private:
     clients_.answer(std::move(ended), {});
   }
 
-  /// Names one problem. A member of another cluster comes first, since that needs an
+  /// Names one problem. Another cluster and a refusal come first, since they need an
   /// operator.
   std::string why_no_leader() const {
     std::string text
       = "no member with a leader was reached in time; nothing was done";
     auto worst = std::ranges::max_element(endpoints_, {}, [](auto& x) {
-      return std::pair{x.second.is_foreign, !x.second.problem.empty()};
+      return std::tuple{x.second.is_foreign, x.second.refusal != errc::none,
+                        !x.second.problem.empty()};
     });
     if (worst == endpoints_.end() || worst->second.problem.empty())
       return text;

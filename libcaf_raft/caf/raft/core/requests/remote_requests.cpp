@@ -145,6 +145,8 @@ void remote_requests::answered(remote_answer answer, time_point now) {
       member->second.applies_nothing = true;
     else if (member != members_.end() && answer.code != errc::overloaded)
       member->second.told.leader = 0;
+    if (answer.code == errc::overloaded)
+      x.overload = std::move(answer.text);
     forget_attempts(x);
     x.not_before = now + pause_after_refusal;
     next_deadline_ = std::min(next_deadline_, x.not_before);
@@ -219,6 +221,8 @@ void remote_requests::give_up(request_id id) {
     finish(id, errc::outcome_unknown,
            "the member that had the request did not answer; it may or may not "
            "have been executed");
+  else if (x.overload)
+    finish(id, errc::overloaded, *x.overload);
   else
     finish(id, errc::no_leader, {});
 }

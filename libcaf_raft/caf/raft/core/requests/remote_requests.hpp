@@ -128,6 +128,8 @@ private:
     time_point sent_at{};
     /// From when on it takes a member that applies nothing; not set until it meets one.
     std::optional<time_point> takes_any_at{};
+    /// The text with which a member has last refused it as `overloaded`.
+    std::optional<std::string> overload{};
   };
 
   const std::string* best_member(time_point now) const;
