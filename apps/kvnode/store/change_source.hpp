@@ -56,7 +56,7 @@ struct found_key {
   /// Empty if there is no such key.
   key_record record{};
   version_t revision{};
-  /// The value is in no cache, or damaged. Only the store can answer.
+  /// The key is locked, or its value is in no cache or damaged. Only the store can answer.
   bool needs_store = false;
 };
 

@@ -100,8 +100,11 @@ store_usage kv_content::usage() const {
 
 found_key kv_content::find(std::string_view key, raft::bytes& value) const {
   hashed_name name{key};
-  // A writer of this key keeps the lock until the history has its revision.
-  std::unique_lock guard{locks_[name.part].mutex};
+  // A writer of this key keeps the lock until the history has its revision. For a large
+  // transaction that takes seconds, and the caller may be the thread of the heartbeats.
+  std::unique_lock guard{locks_[name.part].mutex, std::try_to_lock};
+  if (!guard)
+    return {.needs_store = true};
   found_key result{.revision = state_->history.newest()};
   auto* found = state_->find(name);
   if (found == nullptr || found->newest->is_delete())

@@ -87,8 +87,8 @@ public:
   /// Returns the state, of which other threads may use only `values` and `damage`.
   std::shared_ptr<const kv_state> shared_state() const;
 
-  /// Copies the value of a key, but never waits for the disk. The result points into both
-  /// arguments.
+  /// Copies the value of a key, but never waits for the disk or a writer. The result points
+  /// into both arguments.
   found_key find(std::string_view key, raft::bytes& value) const;
 
   bounds present() const override;

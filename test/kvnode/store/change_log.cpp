@@ -309,7 +309,8 @@ TEST_CASE("other threads see whole entries while history is compacted") {
     for (version_t next{1}; !is_over;) {
       // Each entry writes "a" first.
       auto first = kv.shared->find("a", value).record.modified;
-      wrong += kv.shared->find("b", value).record.modified < first ? 1 : 0;
+      auto second = kv.shared->find("b", value);
+      wrong += !second.needs_store && second.record.modified < first ? 1 : 0;
       std::string keys;
       auto progress = kv.shared->read(
         next,

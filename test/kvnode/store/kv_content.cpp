@@ -89,6 +89,21 @@ TEST_CASE("look-ups on other threads see whole values, and none returns") {
   CHECK(old == 0);
 }
 
+TEST_CASE("a lookup does not wait for a writer") {
+  auto content = std::make_shared<kv_content>();
+  kv_store store{content};
+  put_index(store, 1, "a");
+  bytes value;
+  found_key found;
+  {
+    kv_writer writer{*content, version_t{2}, kv_writer::extent::many_keys};
+    writer.put(hashed_name{"b"}, nullptr, "x", 0);
+    std::thread{[&] { found = content->find("a", value); }}.join();
+  }
+  CHECK(found.needs_store);
+  CHECK(content->find("a", value).record.modified == version_t{1});
+}
+
 TEST_CASE("a new store begins empty") {
   auto content = std::make_shared<kv_content>();
   kv_store first{content};
