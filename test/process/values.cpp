@@ -544,6 +544,25 @@ TEST_CASE("a stopping member leaves a shortened new file to its next start") {
   writer.check(servers, 1);
 }
 
+TEST_CASE("a signal ends a member that is about to start again") {
+  cluster servers{
+    {.members = 1, .faulty_disks = true, .args = value_options()}};
+  store_two_values(servers);
+  servers.stop(1);
+  process child{servers.command_of(1)};
+  read_until_answered(servers, 1, "a");
+  overwriter{5}.write_bytes(servers, 8 << 20);
+  auto& disk = servers.disk(1);
+  disk.set(DISK_HOLDS_PROGRAMS);
+  fs::resize_file(servers.data_dir(1) + "/machine-state/2.values", 0);
+  await(
+    "the restart", [&] { return disk.met() > 0; }, seconds(90));
+  child.send(SIGTERM);
+  servers.await_in_log(1, "stops as soon as its restart allows");
+  disk.set(DISK_WELL);
+  CHECK(child.wait(seconds(90)).value().code == 0);
+}
+
 TEST_CASE("a member does not start again without the options from a pipe") {
   cluster servers{{.members = 1, .args = value_options()}};
   store_two_values(servers);

@@ -16,6 +16,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -154,8 +155,16 @@ void prepare_rebuild(const raft::node_settings& node,
   prctl(PR_GET_PDEATHSIG, &plan.orphan_signal);
 }
 
-void forbid_restart() {
-  plan_of_restart().is_forbidden = true;
+void forbid_restart(int signal) {
+  auto& plan = plan_of_restart();
+  plan.is_forbidden = true;
+  // Another thread may be past its look at that flag.
+  if (std::unique_lock{plan.ending, std::try_to_lock})
+    return;
+  kill(getpid(), signal);
+  tell(STDERR_FILENO, raft::log_level::info,
+       "this member stops as soon as its restart allows");
+  plan.ending.lock();
 }
 
 void end_after_failure(const raft::failure& why) {

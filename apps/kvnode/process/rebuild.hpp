@@ -18,7 +18,8 @@ void prepare_rebuild(const caf::raft::node_settings& node,
                      const std::string& piped_config);
 
 /// The process is shutting down: from now on it ends instead of starting again.
-void forbid_restart();
+/// Never returns if it is too late for that. The next program then gets `signal`.
+void forbid_restart(int signal);
 
 /// Ends the process after a fatal error of the member. If the member has met
 /// damage, the process starts again, since each start examines the directory.

@@ -308,8 +308,8 @@ int serve_clients(const process_parts& process, raft::node& node,
   // nothing: a terminal and a Procfile runner may both send one.
   auto delay = signal == SIGTERM ? opts.shutdown_delay : 0ms;
   process.timer.exit_after(delay + time_for_stop(delay));
+  forbid_restart(signal);
   process.delay.begin();
-  forbid_restart();
   auto since = std::chrono::steady_clock::now();
   process.manager.notify("STOPPING=1");
   for (auto& x : jobs)

@@ -45,6 +45,7 @@ static ssize_t (*next_writev)(int, const struct iovec*, int);
 static ssize_t (*next_write)(int, const void*, size_t);
 static int (*next_fdatasync)(int);
 static int (*next_fsync)(int);
+static int (*next_execve)(const char*, char* const*, char* const*);
 static int (*next_posix_fallocate)(int, off_t, off_t);
 
 __attribute__((constructor)) static void set_up(void) {
@@ -56,6 +57,7 @@ __attribute__((constructor)) static void set_up(void) {
   *(void**) &next_write = dlsym(RTLD_NEXT, "write");
   *(void**) &next_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
   *(void**) &next_fsync = dlsym(RTLD_NEXT, "fsync");
+  *(void**) &next_execve = dlsym(RTLD_NEXT, "execve");
   *(void**) &next_posix_fallocate = dlsym(RTLD_NEXT, "posix_fallocate");
   directory = getenv("CAF_RAFT_DISK");
   if (path != NULL && directory != NULL) {
@@ -346,4 +348,10 @@ int fdatasync(int fd) {
 
 int fsync(int fd) {
   return sync_with(next_fsync, fd);
+}
+
+int execve(const char* path, char* const* args, char* const* variables) {
+  while (control != NULL && meets(DISK_HOLDS_PROGRAMS))
+    usleep(1000);
+  return next_execve(path, args, variables);
 }

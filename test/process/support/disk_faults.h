@@ -24,6 +24,8 @@ enum disk_fault {
   DISK_INTERRUPTS = 5,
   /* preadv2 fails with ESTALE, as on NFS. */
   DISK_IS_STALE = 6,
+  /* execve blocks while this is set. */
+  DISK_HOLDS_PROGRAMS = 7,
 };
 
 struct disk_control {
