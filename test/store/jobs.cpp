@@ -58,6 +58,8 @@ struct group_script {
   raft::group_event event;
   raft::errc barrier_result = raft::errc::none;
   raft::timespan election_timeout{};
+  bool is_leader_unreachable = false;
+  raft::subscriber_actor subscriber{};
   int barriers = 0;
   bool was_asked_for_leases = false;
   group_news news{};
@@ -77,6 +79,7 @@ public:
   }
 
   void on(const raft::subscribe& x) {
+    script_->subscriber = x.who;
     raft::post(self_, x.who, script_->event);
   }
 
@@ -94,6 +97,9 @@ public:
 
   void on(const raft::get_status& x) {
     raft::status_report report{};
+    report.value.cluster = raft::cluster_id{1};
+    report.value.symptoms.is_leader_unreachable
+      = script_->is_leader_unreachable;
     report.value.symptoms.election_timeout = script_->election_timeout;
     raft::post(self_, x.reply_to, report);
   }
@@ -109,9 +115,12 @@ private:
 
 /// Runs the store's jobs for some seconds, at a member in the role of a leader.
 /// @param known The leader that clients are told of.
-group_script run_store_jobs(raft::server_id known, raft::errc barrier_result,
-                            bool has_clients = false,
-                            raft::timespan election_timeout = 1s) {
+/// @param each_second May change the script. The jobs hear of another leader.
+group_script
+run_store_jobs(raft::server_id known, raft::errc barrier_result,
+               bool has_clients = false, raft::timespan election_timeout = 1s,
+               const std::function<void(group_script&, int)>& each_second
+               = {}) {
   auto script = std::make_shared<group_script>();
   script->election_timeout = election_timeout;
   script->event = {.term = raft::term_t{1},
@@ -131,7 +140,15 @@ group_script run_store_jobs(raft::server_id known, raft::errc barrier_result,
                       .tell = [script](auto& news) { script->news = news; },
                       .has_clients = [=] { return has_clients; }});
   });
-  x.sim.run_for(20s);
+  for (auto second = 0; second < 20; ++second) {
+    auto leader = script->event.leader;
+    if (each_second)
+      each_second(*script, second);
+    if (script->event.leader != leader)
+      raft::post_from_outside(script->subscriber, script->event);
+    x.sim.run_for(1s);
+  }
+  script->subscriber = nullptr;
   return *script;
 }
 
@@ -155,6 +172,28 @@ TEST_CASE(
   CHECK((quiet.barriers > 2 && quiet.barriers < 10));
   // Without clients, only that of the start is needed.
   CHECK(run_store_jobs(leader, raft::errc::none).barriers == 1);
+}
+
+TEST_CASE("a member stands still although its leader comes and goes") {
+  auto flap = [](group_script& x, int second) {
+    x.event.leader = raft::server_id{second % 5 == 1 ? 0U : 1U};
+  };
+  auto after = [&](raft::errc barrier) {
+    return run_store_jobs(raft::server_id{1}, barrier, true, 1s, flap).news;
+  };
+  CHECK(after(raft::errc::no_leader).stands_still);
+  CHECK(!after(raft::errc::none).stands_still);
+}
+
+TEST_CASE("a follower notices whether it reaches its leader") {
+  run_store_jobs(
+    {}, raft::errc::none, false, 1s, [](group_script& x, int second) {
+      x.event.role = raft::role_name::follower;
+      x.event.leader = raft::server_id{2};
+      if (second % 2 == 0)
+        CHECK(x.news.is_leader_unreachable == x.is_leader_unreachable);
+      x.is_leader_unreachable = second >= 6 && second < 12;
+    });
 }
 
 TEST_CASE("a member has not caught up until a barrier succeeds") {

@@ -452,10 +452,13 @@ public:
   void run() {
     // A pause of the process proves nothing.
     auto now = ctx_.now();
-    quiet_ += std::min<raft::timespan>(now - std::exchange(last_run_, now),
-                                       pause_when_idle);
+    auto passed = now - std::exchange(last_run_, now);
+    // Nor does time without a leader. But a link that comes and goes must not end the doubt.
+    if (!ctx_.news.has_leader)
+      return tell(false);
+    quiet_ += std::min<raft::timespan>(passed, pause_when_idle);
     std::pair signs{ctx_.cfg.changes->present().newest, ctx_.news.term};
-    if (std::exchange(signs_, signs) != signs || !ctx_.news.has_leader)
+    if (std::exchange(signs_, signs) != signs)
       return forget_doubt();
     if (!doubt_since_ && quiet_ >= quiet_before_barrier && ctx_.cfg.has_clients
         && ctx_.cfg.has_clients())
@@ -524,6 +527,7 @@ public:
     // Its role comes first. Until it is known as the leader, no lease can be renewed.
     ctx_.leads = x.role == raft::role_name::leader && x.leader;
     ctx_.news.term = x.term;
+    ctx_.news.is_leader_unreachable = false;
     ctx_.news.has_leader = static_cast<bool>(x.leader);
     catch_up();
     run();
@@ -531,6 +535,7 @@ public:
 
   void on(const raft::status_report& x) {
     ctx_.news.cluster = x.value.cluster;
+    ctx_.news.is_leader_unreachable = x.value.symptoms.is_leader_unreachable;
     standstill_.election_timeout = x.value.symptoms.election_timeout;
     ctx_.tell_news();
     former_records_.on(x.value);
@@ -551,8 +556,7 @@ public:
 
 private:
   void run() {
-    if (!ctx_.news.cluster)
-      ctx_.ask_status();
+    ask_status_if_due();
     ctx_.run_within(pause_when_idle);
     standstill_.run();
     if (!ctx_.news.has_caught_up)
@@ -575,6 +579,16 @@ private:
     }
   }
 
+  /// No event tells that the leader has become unreachable.
+  void ask_status_if_due() {
+    auto may_change = (ctx_.news.has_leader && !ctx_.leads)
+                      || ctx_.news.is_leader_unreachable;
+    if (ctx_.news.cluster && (!may_change || ctx_.now() < next_status_))
+      return;
+    next_status_ = ctx_.now() + pause_when_idle / 2;
+    ctx_.ask_status();
+  }
+
   void catch_up() {
     ctx_.tell_news();
     if (!ctx_.news.has_leader || ctx_.news.has_caught_up || awaits_barrier_)
@@ -590,6 +604,7 @@ private:
   }
 
   job_context ctx_;
+  raft::time_point next_status_{};
   bool awaits_barrier_ = false;
   own_record_job own_record_{ctx_};
   former_records_job former_records_{ctx_};

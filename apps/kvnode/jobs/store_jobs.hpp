@@ -17,6 +17,8 @@ struct group_news {
   raft::cluster_id cluster{};
   raft::term_t term{};
   bool has_leader = false;
+  /// As in `raft::symptoms`, up to a second ago.
+  bool is_leader_unreachable = false;
   /// At some time since its start, this member had all that was committed.
   bool has_caught_up = false;
   /// It has not seen when its leases were renewed, and waits for the leader to tell.

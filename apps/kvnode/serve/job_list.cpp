@@ -39,6 +39,7 @@ job keep_leases_and_history(const member_parts& member) {
     facts->cluster = x.cluster.value;
     facts->term = x.term.value;
     facts->has_leader = x.has_leader;
+    facts->is_leader_unreachable = x.is_leader_unreachable;
     facts->awaits_lease_ages = x.awaits_lease_ages;
     facts->stands_still = x.stands_still;
     if (!facts->has_caught_up.exchange(x.has_caught_up) && x.has_caught_up

@@ -33,6 +33,8 @@ struct server_facts final : user_source {
   std::atomic<uint64_t> term = 0;
   std::atomic<bool> has_leader = false;
   /// As in `group_news`.
+  std::atomic<bool> is_leader_unreachable = false;
+  /// As in `group_news`.
   std::atomic<bool> has_caught_up = false;
   /// A request has seen the same, perhaps a moment before the store's jobs.
   mutable std::atomic<bool> has_passed_barrier = false;

@@ -319,6 +319,7 @@ void sim_fronts::member::turn() {
   auto& news = process.lock()->news;
   facts->term = news.term.value;
   facts->has_leader = news.has_leader;
+  facts->is_leader_unreachable = news.is_leader_unreachable;
   facts->has_caught_up = news.has_caught_up;
   facts->stands_still = news.stands_still;
   process.lock()->has_clients |= facts->has_clients.exchange(false);

@@ -74,9 +74,9 @@ struct rpc_start {
   /// The answers depend on this member's state.
   bool needs_store = false;
 
-  /// The client has asked for a leader, and this member knows none.
+  /// The client has asked for a leader, and this member can reach none.
   bool misses_leader() const {
-    return needs_leader && !facts.has_leader;
+    return needs_leader && (!facts.has_leader || facts.is_leader_unreachable);
   }
 };
 

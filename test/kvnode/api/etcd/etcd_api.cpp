@@ -423,6 +423,15 @@ TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
       running->on_alarm();
     CHECK(channel->end_text == "etcdserver: no leader");
   }
+  SUBCASE("the member hears a leader, but cannot reach it") {
+    facts->has_leader = facts->is_leader_unreachable = true;
+    for (int i = 0; i < 5; ++i)
+      running->on_alarm();
+    CHECK(channel->end_text == "etcdserver: no leader");
+    open(keep_alive, true);
+    deliver(pb::LeaseRequest{});
+    CHECK(channel->end_text == "etcdserver: no leader");
+  }
   SUBCASE("the token has other rights") {
     require_tokens({{"all", token_role::read}});
     running->on_alarm();
