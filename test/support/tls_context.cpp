@@ -539,7 +539,7 @@ TEST_CASE("no list of a file is skipped, however it was saved") {
       // A comment in Chinese, with the byte of DER's object identifiers.
       spread("\xff\xfe\x06\x74\n\0"s, 0, 1),
       // Only the ways above have to be accepted.
-      spread("\xff\xfe\0\0"s, 0, 3), " " + plain, short_label};
+      spread("\xff\xfe\0\0"s, 0, 3), " " + plain, "#" + plain, short_label};
   };
   auto other = ways_to_save(list_with(f.authority.certificate(4)).get());
   auto wanted = ways_to_save(list_with(bad).get());

@@ -523,9 +523,10 @@ void followers(const status& x, findings& to) {
              y.id.value, text_of(y.last_ack))
         .advise(y.match_index
                   ? "Its process or machine is paused or overloaded, or the "
-                    "network to it loses everything."
+                    "network to it loses packets. With a wrong MTU, only large "
+                    "ones are lost."
                   : "It is paused or overloaded, or the network to it loses "
-                    "everything. If it is new, its log may say that it was "
+                    "packets. If it is new, its log may say that it was "
                     "started with a wrong id or address, or with a program of "
                     "other types.")
         .about({y.id});

@@ -15,6 +15,9 @@ namespace caf::raft {
 
 namespace {
 
+/// CAF does not tell the two apart.
+constexpr auto ended_text = "closed by the peer, or timed out";
+
 // -- connections that we open -------------------------------------------------
 
 /// Why a connection could not be made. CAF does not report that, but `errno`
@@ -117,8 +120,7 @@ public:
   void on(const io::connection_closed_msg& msg) {
     if (!stream_.is_for(msg.handle))
       return;
-    auto reason = stream_.is_established() ? "closed by the peer"
-                                           : why_not_connected();
+    auto reason = stream_.is_established() ? ended_text : why_not_connected();
     stream_.on_closed();
     if (stream_.is_established() || stream_.is_closing())
       return end(reason);
@@ -264,7 +266,7 @@ public:
     stream_.on_closed();
     // Free the slot before anyone learns that this connection has ended.
     slot_ = nullptr;
-    connection_.on_closed("closed by the peer");
+    connection_.on_closed(ended_text);
     self_->quit();
   }
 

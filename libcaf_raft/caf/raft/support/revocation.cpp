@@ -128,9 +128,9 @@ result_of<done> refuse_revoked(SSL_CTX* to, const std::string& pem,
     return cannot_use(
       "the revocation list is damaged, or neither in PEM nor in DER");
   if (count_borders(pem) != 2 * count)
-    return cannot_use("one of the revocation lists is damaged, indented, or in "
-                      "another encoding. Save them as plain ASCII before you "
-                      "join them");
+    return cannot_use("one of the revocation lists is damaged, indented, "
+                      "commented out, or in another encoding. The file must "
+                      "have only whole lists, in plain ASCII");
   if (!has_effect)
     return cannot_use("the revocation list is of another authority. If that is "
                       "below the trusted one, add it to the file of that");
