@@ -40,8 +40,22 @@ private:
       return;
     if (renewals_.size() >= max_waiting)
       return fail(error_of(raft::errc::overloaded));
+    if (is_cut_off())
+      return fail(member_is_behind());
+    start_ticks();
     renewals_.push_back({.id = request.id()});
     go_on();
+  }
+
+  void on_tick() override {
+    if (is_cut_off() && !renewals_.empty())
+      fail(member_is_behind());
+  }
+
+  /// A lease could expire while its renewal waits here. The error is not `no leader`, after
+  /// which Go's client gives up the renewals of callers that have asked for a leader.
+  bool is_cut_off() const {
+    return start_.needs_leader && start_.facts.is_leader_unreachable;
   }
 
   void go_on() {

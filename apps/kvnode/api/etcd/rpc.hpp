@@ -74,9 +74,9 @@ struct rpc_start {
   /// The answers depend on this member's state.
   bool needs_store = false;
 
-  /// The client has asked for a leader, and this member can reach none.
+  /// The client has asked for a leader, and this member knows none.
   bool misses_leader() const {
-    return needs_leader && (!facts.has_leader || facts.is_leader_unreachable);
+    return needs_leader && !facts.has_leader;
   }
 };
 

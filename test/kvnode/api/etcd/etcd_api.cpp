@@ -405,6 +405,24 @@ TEST_CASE_FIXTURE(
   }
 }
 
+TEST_CASE_FIXTURE(api_fixture,
+                  "only renewals leave a member that cannot reach its leader") {
+  auto behind = etcd::member_is_behind().text;
+  open(keep_alive, true);
+  deliver(pb::LeaseRequest{});
+  facts->is_leader_unreachable = true;
+  running->on_alarm();
+  CHECK(channel->end_text == behind);
+  for (auto needs_leader : {false, true}) {
+    open(keep_alive, needs_leader);
+    deliver(pb::LeaseRequest{});
+    CHECK(channel->end_text == (needs_leader ? behind : ""));
+  }
+  // After `no leader`, Go's client would not resume a watch.
+  open("/etcdserverpb.Watch/Watch", true);
+  CHECK_FALSE(channel->end);
+}
+
 TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
   require_tokens({{"all", token_role::write}});
   open("/etcdserverpb.Auth/Authenticate");
@@ -421,15 +439,6 @@ TEST_CASE_FIXTURE(api_fixture, "a stream ends when its premises do") {
   SUBCASE("the member stays without a leader") {
     for (int i = 0; i < 5; ++i)
       running->on_alarm();
-    CHECK(channel->end_text == "etcdserver: no leader");
-  }
-  SUBCASE("the member hears a leader, but cannot reach it") {
-    facts->has_leader = facts->is_leader_unreachable = true;
-    for (int i = 0; i < 5; ++i)
-      running->on_alarm();
-    CHECK(channel->end_text == "etcdserver: no leader");
-    open(keep_alive, true);
-    deliver(pb::LeaseRequest{});
     CHECK(channel->end_text == "etcdserver: no leader");
   }
   SUBCASE("the token has other rights") {
