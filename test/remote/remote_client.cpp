@@ -2,6 +2,7 @@
 
 #include "caf/raft/data/remote_protocol.hpp"
 #include "caf/raft/remote/end_watch.hpp"
+#include "caf/raft/wire/configuration_codec.hpp"
 #include "fixtures/net_fakes.hpp"
 
 #include <doctest/doctest.h>
@@ -22,6 +23,7 @@ namespace {
 struct remote_client_fixture : virtual_process {
   size_t dials = 0;
   bool are_too_old = false;
+  bytes members;
   collector<routed_requests> first{sys.system()};
   collector<routed_requests> second{sys.system()};
   collector<group_event> subscriber{sys.system()};
@@ -50,6 +52,7 @@ struct remote_client_fixture : virtual_process {
     view.takes_operations = !are_too_old;
     view.cluster = cluster_id{cluster};
     view.index = group;
+    view.content = members;
     tell(client, routed_answers{{view}});
   }
 
@@ -156,6 +159,34 @@ TEST_CASE("a remote client fails at once if all ports refuse it") {
   CHECK(late.code == errc::no_leader);
   CHECK(late.text.ends_with("(b:1: refuses)"));
   CHECK(command_after_refusal("a:1").code == errc::rejected);
+}
+
+TEST_CASE("a remote client whose members refuse it waits for no former one") {
+  remote_client_fixture it;
+  configuration only_b;
+  only_b.members = {{server_id{2}, "b:9", incarnation_t{1}}};
+  only_b.voters = {server_id{2}};
+  it.members = wire::encode_configuration(only_b);
+  it.answer(it.second, 2, 2);
+  it.tell(it.client, remote_lost{"a:1"});
+  it.tell(it.client, remote_lost{"b:1"});
+  it.tell(it.client, remote_found{"b:1", {}, "refuses", errc::rejected});
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  CHECK(asker.take<outcome>().at(0).code == errc::rejected);
+}
+
+TEST_CASE("a remote client blames the addresses that it was given first") {
+  remote_client_fixture it;
+  it.tell(it.client, group_located{.addresses = {"a:0"}});
+  it.tell(it.client, remote_found{"a:0", {}, "it does not use TLS"});
+  it.tell(it.client, remote_found{"b:1", {}, "unknown authority"});
+  collector<outcome> asker{it.sys.system()};
+  it.tell(it.client, submit{.payload = to_bytes("x"),
+                            .reply_to = asker.as<client_actor>()});
+  it.run_for(6s);
+  CHECK(asker.take<outcome>().at(0).text.ends_with("unknown authority)"));
 }
 
 TEST_CASE("a remote client uses members with 0.3.0, which name no cluster") {

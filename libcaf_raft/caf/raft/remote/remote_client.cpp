@@ -667,21 +667,27 @@ private:
   void refuse_if_no_member_fits() {
     const std::pair<const std::string, endpoint>* unfit = nullptr;
     auto may_fit = false;
-    auto may_return = false;
+    size_t refusals = 0;
+    size_t strangers = 0;
     for (auto& x : endpoints_) {
       // The application has named both groups, so it is unknown which one it means.
       if (x.second.is_given && x.second.has_other_group)
         return refuse_for(x.first, errc::invalid_argument, other_group_text);
       may_fit = may_fit || x.second.problem.empty();
+      strangers += x.second.is_foreign ? 1 : 0;
       if (x.second.refusal == errc::none)
-        may_return = may_return || !x.second.is_foreign;
-      else if (unfit == nullptr || x.second.link)
+        continue;
+      ++refusals;
+      if (unfit == nullptr || x.second.link)
         unfit = &x;
     }
     if (unfit == nullptr || may_fit)
       return;
-    // A port that refuses the connection does not tell whether it is of our cluster.
-    if (unfit->second.link || !may_return || !knows_cluster())
+    // A port that refuses the connection does not tell whether it is of our cluster. So
+    // there must be as many of these as there are members, or no other addresses.
+    auto most = std::min(endpoints_.size() - strangers,
+                         members_ ? members_->members.size() : SIZE_MAX);
+    if (unfit->second.link || refusals >= most || !knows_cluster())
       refuse_for(unfit->first, unfit->second.refusal, unfit->second.problem);
   }
 
@@ -710,13 +716,13 @@ private:
   }
 
   /// Names one problem. Another cluster and a refusal come first, since they need an
-  /// operator.
+  /// operator. An address that the application has not named may be of another port.
   std::string why_no_leader() const {
     std::string text
       = "no member with a leader was reached in time; nothing was done";
     auto worst = std::ranges::max_element(endpoints_, {}, [](auto& x) {
       return std::tuple{x.second.is_foreign, x.second.refusal != errc::none,
-                        !x.second.problem.empty()};
+                        !x.second.problem.empty(), x.second.is_given};
     });
     if (worst == endpoints_.end() || worst->second.problem.empty())
       return text;
