@@ -3,6 +3,7 @@
 // Scenes of the catalog on simulated nodes. sim_sharded.cpp has its swarm.
 
 #include "caf/raft/detail/whole_state.hpp"
+#include "caf/raft/explain.hpp"
 
 #include "fixtures/refusals.hpp"
 #include "fixtures/scratch_directory.hpp"
@@ -821,6 +822,47 @@ TEST_CASE_FIXTURE(
   sim.network().mend_all();
   sim.run_for(5s);
   CHECK(problem() == "");
+}
+
+TEST_CASE_FIXTURE(with_group, "a node names its groups that keep no leader") {
+  lead_catalog_at_node_5();
+  auto nodes_that_tell = [&] {
+    int64_t result = 0;
+    for (auto node : ids({1, 2, 3, 4, 5}))
+      sim.ask_status(node, in_catalog::own_group, [&](const status& x) {
+        result += std::ranges::count(explain(x), "groups_without_leader",
+                                     &finding::code);
+      });
+    sim.run_for(100ms);
+    return result;
+  };
+  auto slow_down = [&](timespan delay) {
+    for (auto from : ids({1, 2, 3}))
+      for (auto to : ids({1, 2, 3}))
+        sim.network().slow_down(from, to, delay);
+    sim.run_for(30s);
+  };
+  CHECK(nodes_that_tell() == 0);
+  slow_down(1200ms);
+  // The links carry bytes, so the catalog finds nothing.
+  CHECK(nodes_that_tell() == 3);
+  slow_down({});
+  CHECK(nodes_that_tell() == 0);
+}
+
+TEST_CASE_FIXTURE(with_group, "balance leaves the catalog with its leader") {
+  for (auto* name : {"b", "c", "d", "e", "f", "g", "h", "i"})
+    call(1, create{name}).value();
+  sim.run_for(30s);
+  // Node 5 now leads more than its share, and the catalog has the lowest id.
+  lead_catalog_at_node_5();
+  for (auto x : ids({1, 2, 3, 4})) {
+    sim.run_for(90s);
+    REQUIRE(sim.leader(in_catalog::own_group) == server_id{5});
+    sim.crash(x, crash_kind::process);
+    sim.run_for(5s);
+    sim.start(x);
+  }
 }
 
 TEST_CASE("a member that only its group cannot reach is replaced") {

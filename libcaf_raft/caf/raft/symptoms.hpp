@@ -171,6 +171,8 @@ struct symptoms {
   std::string group_name{};
   /// How much of the snapshot that is being taken exists so far. Empty if none has begun.
   std::optional<uint64_t> snapshot_bytes{};
+  /// Some of the other groups whose members at this node know no leader.
+  std::vector<group_id> groups_without_leader{};
 
   CAF_RAFT_ALL_MEMBERS(is_remote, election_timeout, is_removed, is_loading,
                        connections, votes, log_waits, oldest_request,
@@ -178,7 +180,7 @@ struct symptoms {
                        transfer_to, snapshots_sent, slow_learners, list_problem,
                        is_leader_unreachable, commit_waits, is_machine_stuck,
                        outbox, stalled_receivers, stalled_senders, group_name,
-                       snapshot_bytes)
+                       snapshot_bytes, groups_without_leader)
 };
 
 } // namespace caf::raft

@@ -62,7 +62,7 @@ void add_catalog_metrics(const in_catalog::overview& x,
       "The groups that are halted, or lack a copy, a majority or a place.",
       named.size());
   add("raft_catalog_groups_without_majority",
-      "The groups that can commit nothing.",
+      "The groups that lack a majority, judged by their nodes and links.",
       std::ranges::count(x.problems, in_catalog::problem_kind::no_majority,
                          &in_catalog::group_problem::kind));
 }

@@ -644,16 +644,25 @@ void outbox(const status& x, findings& to) {
            counts.full_backlogs, counts.messages)
       .advise("The leader says whether a receiver is stalled. Otherwise the "
               "group sends faster than its receiver applies.");
-  std::vector<uint64_t> others;
-  others.reserve(x.symptoms.stalled_senders.size());
-  for (auto id : x.symptoms.stalled_senders)
-    others.push_back(id.value);
-  if (!others.empty())
+}
+
+void other_groups(const status& x, findings& to) {
+  auto listed = [](const std::vector<group_id>& all) {
+    std::vector<uint64_t> numbers(all.size());
+    std::ranges::transform(all, numbers.begin(), &group_id::value);
+    return fmt::to_string(fmt::join(numbers, ", "));
+  };
+  constexpr auto advice = "Run kvctl explain --group ID at this node.";
+  if (auto& all = x.symptoms.stalled_senders; !all.empty())
     to.add(
         "senders_stalled", warning,
         "Other groups of this node cannot deliver their messages, such as {}.",
-        fmt::join(others, ", "))
-      .advise("Run kvctl explain --group ID at this node.");
+        listed(all))
+      .advise(advice);
+  if (auto& all = x.symptoms.groups_without_leader; !all.empty())
+    to.add("groups_without_leader", info,
+           "Other groups of this node know no leader, such as {}.", listed(all))
+      .advise(advice);
 }
 
 /// Causes come before their effects.
@@ -678,6 +687,7 @@ void member(const status& x, findings& to) {
   state_machine(x, to);
   versions(x, to);
   outbox(x, to);
+  other_groups(x, to);
   encryption(x, to);
   announced_addresses(x, to);
   clocks(x, to);

@@ -38,7 +38,10 @@ void explain_nodes(const overview& from, std::vector<finding>& to) {
          log_level::warning,
          fmt::format("Node {} is {}. Members left: {}.", id,
                      to_string(x.health), x.members),
-         fmt::format("Start it, or give it up: kvctl catalog retire {}", id),
+         fmt::format(
+           "Start it, or give it up: kvctl catalog retire {}. If it runs, "
+           "repair its link to the catalog's leader, or move that leader.",
+           id),
          {x.id}});
   }
   if (from.is_paused)

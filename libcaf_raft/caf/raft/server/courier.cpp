@@ -89,7 +89,7 @@ courier::courier(scheduled_actor* server, const server_setup& env,
 
 courier::~courier() {
   post_from_outside(applier_, collect_batches{});
-  env_.directory->set_stalled(env_.group, false);
+  env_.directory->stalled.set(env_.group, false);
 }
 
 // -- trips --------------------------------------------------------------------
@@ -400,7 +400,7 @@ void courier::note_late_trips() {
 
 void courier::note_stalled(channel_id id, bool is_stalled) {
   if (is_stalled ? stalled_.insert(id).second : stalled_.erase(id) > 0)
-    env_.directory->set_stalled(env_.group, !stalled_.empty());
+    env_.directory->stalled.set(env_.group, !stalled_.empty());
 }
 
 std::vector<in_machine::stalled_messages> courier::stalled() const {

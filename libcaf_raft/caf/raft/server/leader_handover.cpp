@@ -1,5 +1,7 @@
 #include "caf/raft/server/leader_actor.hpp"
 
+#include "caf/raft/catalog.hpp"
+
 #include <algorithm>
 #include <string>
 
@@ -114,6 +116,9 @@ void leader_state::step_down() {
 void leader_state::tell_node() {
   auto next = core::succession_of(leader_, setup_.connected, setup_.transfer,
                                   drains_, now(), cfg());
+  // The catalog's leader judges the nodes by its own links, and another one may have worse.
+  if (env_.group == in_catalog::own_group && !drains_)
+    next.voters.clear();
   next.not_before = std::max(next.not_before, next_succession_);
   if (std::exchange(succession_, next) != next)
     post(self_, env_.node,

@@ -42,23 +42,4 @@ receiver_of<find_receiver> message_directory::catalog() const {
   return actor_cast<receiver_of<find_receiver>>(catalog_.lock());
 }
 
-void message_directory::set_stalled(group_id sender, bool is_stalled) {
-  std::lock_guard guard{mutex_};
-  if (is_stalled)
-    stalled_.insert(sender);
-  else
-    stalled_.erase(sender);
-}
-
-std::vector<group_id> message_directory::stalled_besides(group_id own) const {
-  constexpr size_t most = 8;
-  std::vector<group_id> result;
-  std::lock_guard guard{mutex_};
-  for (auto i = stalled_.begin(); i != stalled_.end() && result.size() < most;
-       ++i)
-    if (*i != own)
-      result.push_back(*i);
-  return result;
-}
-
 } // namespace caf::raft

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "caf/raft/interfaces/actors.hpp"
+#include "caf/raft/server/marked_groups.hpp"
 
 #include <map>
 #include <mutex>
-#include <set>
 
 namespace caf::raft {
 
@@ -26,11 +26,8 @@ public:
   /// None if the node has no catalog, or not yet.
   receiver_of<find_receiver> catalog() const;
 
-  void set_stalled(group_id sender, bool is_stalled);
-
-  /// Returns the first few groups with stalled messages, without this one.
-  std::vector<group_id> stalled_besides(group_id own) const;
-
+  /// The groups with stalled messages.
+  marked_groups stalled;
   /// A state machine of this node has an outbox.
   std::atomic<bool> has_senders{false};
   /// Numbers the requests of all couriers.
@@ -41,7 +38,6 @@ private:
   /// Each without its `member`, which is beside it.
   std::map<group_id, std::pair<message_receiver, weak_actor_ptr>> groups_;
   weak_actor_ptr catalog_;
-  std::set<group_id> stalled_;
 };
 
 /// Returns whether the actor of a receiver would still answer.

@@ -33,6 +33,10 @@ server_state::server_state(scheduled_actor* self, server_setup_ptr setup)
     read_directory();
 }
 
+server_state::~server_state() {
+  env_.without_leader->set(env_.group, false);
+}
+
 void server_state::read_directory() {
   auto me = actor_cast<server_actor>(self_);
   log_.reset();

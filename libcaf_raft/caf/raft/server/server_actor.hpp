@@ -42,6 +42,8 @@ public:
 
   server_state(scheduled_actor* self, server_setup_ptr setup);
 
+  ~server_state();
+
   /// All messages enter here. Handlers only note what has changed: `turn_ends`
   /// does what follows for requests, the timer and a shutdown.
   template <class T>

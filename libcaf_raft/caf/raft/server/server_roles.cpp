@@ -90,6 +90,7 @@ void server_state::start_role(next_tenure next) {
   if (shutdown_)
     shutdown_->tenure_begins();
   own_ = {};
+  env_.without_leader->set(env_.group, true);
   roles_.start(std::move(next), snapshots_.newest(), others_, draw());
   // Repeat what earlier roles were told, then deliver what has arrived between
   // two roles.
@@ -134,6 +135,7 @@ void server_state::on(const leader_known& msg) {
     return;
   auto is_here = msg.leader == env_.me.id;
   leader.found(msg.leader, is_here || others_.is_connected(msg.leader), now_);
+  env_.without_leader->set(env_.group, false);
   // After a failed pre-vote, the same leader is found again.
   if (std::exchange(led_term_, roles_.term()) != roles_.term())
     ++leader_changes_;

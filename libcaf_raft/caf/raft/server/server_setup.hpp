@@ -78,6 +78,9 @@ struct server_setup : catalog_setup {
   /// Shared in the same way.
   std::shared_ptr<message_directory> directory
     = std::make_shared<message_directory>();
+  /// Shared in the same way.
+  std::shared_ptr<marked_groups> without_leader
+    = std::make_shared<marked_groups>();
   /// That of `disk`.
   std::shared_ptr<log_condition> condition = std::make_shared<log_condition>();
   /// The address that this member announces to the leader; empty if it

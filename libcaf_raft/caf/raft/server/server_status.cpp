@@ -190,7 +190,8 @@ void server_state::add_symptoms(symptoms& to) const {
   to.group_name = env_.name;
   if (courier_)
     to.stalled_receivers = courier_->stalled();
-  to.stalled_senders = env_.directory->stalled_besides(env_.group);
+  to.stalled_senders = env_.directory->stalled.besides(env_.group);
+  to.groups_without_leader = env_.without_leader->besides(env_.group);
 }
 
 void server_state::report(ticket id, const status& value) {
