@@ -40,22 +40,18 @@ private:
       return;
     if (renewals_.size() >= max_waiting)
       return fail(error_of(raft::errc::overloaded));
-    if (is_cut_off())
-      return fail(member_is_behind());
     start_ticks();
     renewals_.push_back({.id = request.id()});
     go_on();
   }
 
+  /// A lease could expire while its renewal waits for a leader that this member cannot reach.
+  /// The renewal stays under way, in case the link has only stalled. The error is not
+  /// `no leader`, after which Go's client may give up the lease.
   void on_tick() override {
-    if (is_cut_off() && !renewals_.empty())
+    if (!renewals_.empty() && ++ticks_waited_ > 1 && start_.needs_leader
+        && start_.facts.is_leader_unreachable)
       fail(member_is_behind());
-  }
-
-  /// A lease could expire while its renewal waits here. The error is not `no leader`, after
-  /// which Go's client gives up the renewals of callers that have asked for a leader.
-  bool is_cut_off() const {
-    return start_.needs_leader && start_.facts.is_leader_unreachable;
   }
 
   void go_on() {
@@ -67,6 +63,7 @@ private:
       reply(response);
       renewals_.pop_front();
       has_answered_ = true;
+      ticks_waited_ = 0;
     }
     while (under_way_ < std::min(renewals_.size(), max_under_way))
       renew(renewals_[under_way_++]);
@@ -95,6 +92,8 @@ private:
   size_t under_way_ = 0;
   bool has_all_ = false;
   bool has_answered_ = false;
+  /// For how long the first of `renewals_` has waited.
+  int ticks_waited_ = 0;
 };
 
 /// Waits while this member would tell more time than the leader gives.

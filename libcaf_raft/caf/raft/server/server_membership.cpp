@@ -212,6 +212,7 @@ void server_state::end_as_removed() {
   log_->last_index = commit_index_;
   initial_ = nullptr;
   waiting_for_ = removed_text;
+  env_.without_leader->set(env_.group, false);
   // The last role may have ended before it was asked.
   report_without_role();
   if (env_.removed)

@@ -408,14 +408,13 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(api_fixture,
                   "only renewals leave a member that cannot reach its leader") {
   auto behind = etcd::member_is_behind().text;
-  open(keep_alive, true);
-  deliver(pb::LeaseRequest{});
   facts->is_leader_unreachable = true;
-  running->on_alarm();
-  CHECK(channel->end_text == behind);
   for (auto needs_leader : {false, true}) {
     open(keep_alive, needs_leader);
     deliver(pb::LeaseRequest{});
+    running->on_alarm();
+    CHECK_FALSE(channel->end);
+    running->on_alarm();
     CHECK(channel->end_text == (needs_leader ? behind : ""));
   }
   // After `no leader`, Go's client would not resume a watch.
